@@ -26,9 +26,9 @@
  * <p>{@link dev.paddock.spring.boot.CacheAsideFactory} protects hand-written caching on a {@code
  * RedisTemplate}.
  *
- * <p>{@link dev.paddock.spring.boot.PaddockProperties} lists the settings, and {@link
- * dev.paddock.spring.boot.Leased} runs a method under a lock. For more control, declare beans of
- * type {@link dev.paddock.spring.boot.PaddockCustomizer}, {@link
+ * <p>{@link dev.paddock.spring.boot.Leased} runs a method under a lock. The settings are the {@code
+ * paddock.*} properties, which the manual lists and an IDE completes. For more control, declare
+ * beans of type {@link dev.paddock.spring.boot.PaddockCustomizer}, {@link
  * dev.paddock.spring.boot.PaddockCacheCustomizer} or {@link dev.paddock.spring.boot.ValueCodecs}.
  *
  * <p>The types of the package {@code dev.paddock}, such as {@code Lease}, are described in the

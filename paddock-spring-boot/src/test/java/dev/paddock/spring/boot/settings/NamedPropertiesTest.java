@@ -9,8 +9,8 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.OptionWording;
-import dev.paddock.spring.boot.LoadLimitSettings;
-import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.LoadLimitSettings;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
 import java.io.IOException;
 import java.io.InputStream;

@@ -121,7 +121,9 @@ public final class PropertiesPageTest {
   @ParameterizedTest
   @ValueSource(strings = {"PaddockProperties", "OutboxSettings", "LoadLimitSettings"})
   void javadoc_ofEachGetter_repeatsTheDescriptionOfItsField(String type) throws IOException {
-    Path folder = root().resolve("paddock-spring-boot/src/main/java/dev/paddock/spring/boot");
+    Path folder =
+        root()
+            .resolve("paddock-spring-boot/src/main/java/dev/paddock/spring/boot/internal/settings");
     String source =
         Files.readString(folder.resolve(type + ".java")).replaceAll("\\s+(\\*\\s+)*", " ");
     List<String> expected =

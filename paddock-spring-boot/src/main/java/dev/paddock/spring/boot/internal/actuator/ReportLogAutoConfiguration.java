@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.Paddock;
-import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;

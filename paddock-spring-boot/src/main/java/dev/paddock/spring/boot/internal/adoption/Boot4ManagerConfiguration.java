@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.adoption;
 
-import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import org.springframework.boot.cache.autoconfigure.RedisCacheManagerBuilderCustomizer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;

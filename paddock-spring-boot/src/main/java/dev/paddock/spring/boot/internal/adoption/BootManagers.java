@@ -4,9 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.adoption;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import org.springframework.context.annotation.ImportSelector;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.data.redis.cache.RedisCacheManager.RedisCacheManagerBuilder;

@@ -4,10 +4,10 @@
  */
 package dev.paddock.spring.boot.internal.adoption;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;

@@ -5,8 +5,6 @@
 package dev.paddock.spring.boot.internal.coordinated;
 
 import dev.paddock.KeyFormat;
-import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.OwnCacheMarker;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
@@ -17,6 +15,8 @@ import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -4,13 +4,13 @@
  */
 package dev.paddock.spring.boot.internal.coordinated;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.OwnCacheMarker;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;

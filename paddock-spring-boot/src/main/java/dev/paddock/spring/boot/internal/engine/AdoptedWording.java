@@ -4,9 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.engine;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.CacheProperties;
 import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
 import java.util.Arrays;
 import java.util.Set;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.engine;
 
 import static java.util.Objects.requireNonNullElse;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -5,9 +5,9 @@
 package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.CacheBuilder;
-import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -8,13 +8,13 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.claim.Protector;
 import dev.paddock.internal.claim.UnprotectedMode;
-import dev.paddock.spring.boot.PaddockProperties;
-import dev.paddock.spring.boot.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import java.util.Comparator;
 import java.util.HashMap;

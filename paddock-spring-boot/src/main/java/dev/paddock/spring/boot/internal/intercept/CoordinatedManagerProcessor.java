@@ -4,10 +4,10 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.coordinated.CoordinatedCaches;
 import dev.paddock.spring.boot.internal.coordinated.RevokingProxyFactory;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.ValueCodecs;
 import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringBootVersion;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
 
 import dev.paddock.spring.boot.Leased;
-import dev.paddock.spring.boot.PaddockProperties;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.lang.reflect.Method;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;

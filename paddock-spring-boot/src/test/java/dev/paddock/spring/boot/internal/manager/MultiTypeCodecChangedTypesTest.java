@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import static dev.paddock.spring.boot.PaddockProperties.Json.AUTO;
-import static dev.paddock.spring.boot.PaddockProperties.Json.JACKSON2;
+import static dev.paddock.spring.boot.internal.settings.PaddockProperties.Json.AUTO;
+import static dev.paddock.spring.boot.internal.settings.PaddockProperties.Json.JACKSON2;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -17,7 +17,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.paddock.CodecException;
-import dev.paddock.spring.boot.PaddockProperties.Json;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

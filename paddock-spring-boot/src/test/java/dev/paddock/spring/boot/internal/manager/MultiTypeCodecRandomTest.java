@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
 import dev.paddock.CodecException;
-import dev.paddock.spring.boot.PaddockProperties;
 import dev.paddock.spring.boot.internal.manager.RandomValues.Pair;
 import dev.paddock.spring.boot.internal.manager.RandomValues.Result;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Type;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot;
+package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.LoadLimit;
 import java.time.Duration;

@@ -2,10 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot;
+package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.ConfirmLoads;
-import dev.paddock.spring.boot.internal.settings.CacheSettingsMap;
+import dev.paddock.spring.boot.ProtectionMode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
