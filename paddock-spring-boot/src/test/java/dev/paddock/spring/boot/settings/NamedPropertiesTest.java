@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.OptionWording;
 import dev.paddock.spring.boot.internal.settings.LoadLimitSettings;
+import dev.paddock.spring.boot.internal.settings.NamedCacheSettings;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import dev.paddock.spring.boot.internal.settings.PropertyWording;
 import java.io.IOException;
@@ -72,7 +73,7 @@ final class NamedPropertiesTest {
     known.add("management.health.paddock.enabled");
     // The metadata has only the map, whose keys are the prefixes of meters.
     known.add("management.metrics.distribution.percentiles-histogram.paddock");
-    addEntry("paddock.caches", PaddockProperties.NamedCacheSettings.class);
+    addEntry("paddock.caches", NamedCacheSettings.class);
     addEntry("paddock.load-limits", LoadLimitSettings.class);
   }
 

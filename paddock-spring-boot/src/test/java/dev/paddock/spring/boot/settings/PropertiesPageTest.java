@@ -119,7 +119,15 @@ public final class PropertiesPageTest {
 
   /** Spring's metadata uses the private field's comment, which published Javadoc does not show. */
   @ParameterizedTest
-  @ValueSource(strings = {"PaddockProperties", "OutboxSettings", "LoadLimitSettings"})
+  @ValueSource(
+      strings = {
+        "PaddockProperties",
+        "CacheSettings",
+        "NamedCacheSettings",
+        "LeaseSettings",
+        "OutboxSettings",
+        "LoadLimitSettings"
+      })
   void javadoc_ofEachGetter_repeatsTheDescriptionOfItsField(String type) throws IOException {
     Path folder =
         root()

@@ -7,11 +7,11 @@ package dev.paddock.spring.boot.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.spring.boot.internal.settings.CacheSettings;
+import dev.paddock.spring.boot.internal.settings.LeaseSettings;
 import dev.paddock.spring.boot.internal.settings.LoadLimitSettings;
 import dev.paddock.spring.boot.internal.settings.OutboxSettings;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.LeaseSettings;
 import dev.paddock.spring.boot.internal.settings.PropertyBinding;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.engine;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
+import dev.paddock.spring.boot.internal.settings.CacheSettings;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -18,8 +18,6 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.Otherwise;
 import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
 import dev.paddock.spring.boot.internal.settings.CacheProperty.Trait;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.NamedCacheSettings;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;

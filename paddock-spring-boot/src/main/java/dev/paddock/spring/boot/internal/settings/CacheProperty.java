@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheConfiguration;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;

@@ -4,8 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.NamedCacheSettings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

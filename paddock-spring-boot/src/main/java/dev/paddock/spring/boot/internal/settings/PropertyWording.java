@@ -5,7 +5,6 @@
 package dev.paddock.spring.boot.internal.settings;
 
 import dev.paddock.internal.OptionWording;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

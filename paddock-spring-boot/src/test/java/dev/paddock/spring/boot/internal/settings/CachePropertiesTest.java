@@ -12,8 +12,6 @@ import dev.paddock.Codec;
 import dev.paddock.Codecs;
 import dev.paddock.spring.boot.internal.settings.CacheProperty.Kind;
 import dev.paddock.spring.boot.internal.settings.CacheProperty.Trait;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.CacheSettings;
-import dev.paddock.spring.boot.internal.settings.PaddockProperties.NamedCacheSettings;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.beans.PropertyDescriptor;
 import java.io.IOException;
