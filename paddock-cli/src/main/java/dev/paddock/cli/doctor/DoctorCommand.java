@@ -6,6 +6,7 @@ package dev.paddock.cli.doctor;
 
 import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.common.ProgramVersion;
+import dev.paddock.cli.common.WordWrap;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
@@ -269,25 +270,11 @@ public final class DoctorCommand implements Callable<Integer> {
     }
     if (!finding.advice().isEmpty()) {
       String start = " ".repeat(25) + "-> ";
-      for (String line : wrap(finding.advice())) {
+      for (String line : WordWrap.lines(finding.advice(), ADVICE_WIDTH)) {
         terminal.println(start + line);
         start = " ".repeat(28);
       }
     }
-  }
-
-  private static List<String> wrap(String text) {
-    List<String> lines = new ArrayList<>();
-    StringBuilder line = new StringBuilder();
-    for (String word : text.split(" ", -1)) {
-      if (!line.isEmpty() && line.length() + 1 + word.length() > ADVICE_WIDTH) {
-        lines.add(line.toString());
-        line.setLength(0);
-      }
-      line.append(line.isEmpty() ? "" : " ").append(word);
-    }
-    lines.add(line.toString());
-    return lines;
   }
 
   private Acl acl(boolean redlock) {

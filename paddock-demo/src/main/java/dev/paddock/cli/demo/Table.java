@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo;
 
+import dev.paddock.cli.common.WordWrap;
 import dev.paddock.cli.demo.experiments.ColdStart;
 import dev.paddock.cli.demo.experiments.ColdStartStats;
 import dev.paddock.cli.demo.experiments.Experiment;
@@ -215,21 +216,6 @@ final class Table {
 
   /** Wraps text at spaces, splitting words that exceed the width. Returns at least one line. */
   static List<String> wrap(String text, int width) {
-    List<String> lines = new ArrayList<>();
-    StringBuilder line = new StringBuilder();
-    for (String word : text.strip().split("\\s+", -1)) {
-      String rest = word;
-      if (!line.isEmpty() && line.length() + 1 + rest.length() > width) {
-        lines.add(line.toString());
-        line.setLength(0);
-      }
-      while (rest.length() > width) {
-        lines.add(rest.substring(0, width));
-        rest = rest.substring(width);
-      }
-      line.append(line.isEmpty() ? "" : " ").append(rest);
-    }
-    lines.add(line.toString());
-    return lines;
+    return WordWrap.lines(text.replaceAll("\\S{" + width + "}(?=\\S)", "$0 "), width);
   }
 }
