@@ -30,8 +30,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one experiment at a time and streams its events as JSON objects. The property {@code t}
- * gives the type:
+ * Runs one experiment at a time and streams its events. {@link LiveEvent#t} gives the type:
  *
  * <ul>
  *   <li>{@code begun}: a run starts, or restarts after a stall. Earlier events are obsolete.
@@ -48,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class LiveDemo implements AutoCloseable {
   private final PrintStream progress = new PrintStream(new ProgressStream(), true, UTF_8);
   private final ReentrantLock listenerLock = new ReentrantLock();
-  private @Nullable Consumer<String> currentListener;
+  private @Nullable Consumer<LiveEvent> currentListener;
   private boolean runStarted;
   private @Nullable Demo demo;
   private @Nullable Topology topology;
@@ -83,7 +82,7 @@ public final class LiveDemo implements AutoCloseable {
    * @param stopped whether the run was canceled; canceling must also interrupt this thread
    * @throws InterruptedException if interrupted, after stopping the workers
    */
-  public void run(LivePlan plan, Consumer<String> listener, BooleanSupplier stopped)
+  public void run(LivePlan plan, Consumer<LiveEvent> listener, BooleanSupplier stopped)
       throws InterruptedException {
     Experiment experiment = plan.toExperiment();
     Settings settings = plan.toSettings();
@@ -107,7 +106,7 @@ public final class LiveDemo implements AutoCloseable {
       if (interrupted) {
         throw new InterruptedException("stopped");
       }
-      emit(new TextLine("error", String.valueOf(e.getMessage())));
+      emit(new LiveEvent.Message("error", String.valueOf(e.getMessage())));
     } catch (InterruptedException e) {
       close();
       throw e;
@@ -134,7 +133,7 @@ public final class LiveDemo implements AutoCloseable {
     return opened;
   }
 
-  private void setListener(@Nullable Consumer<String> listener) {
+  private void setListener(@Nullable Consumer<LiveEvent> listener) {
     listenerLock.lock();
     try {
       currentListener = listener;
@@ -219,11 +218,11 @@ public final class LiveDemo implements AutoCloseable {
     }
   }
 
-  private void emit(Object line) {
+  private void emit(LiveEvent event) {
     listenerLock.lock();
     try {
       if (currentListener != null) {
-        currentListener.accept(Json.write(line));
+        currentListener.accept(event);
       }
     } finally {
       listenerLock.unlock();
@@ -249,14 +248,13 @@ public final class LiveDemo implements AutoCloseable {
       boolean fixedSizes,
       boolean limitsSource) {}
 
-  private record StartLine(String t, long at) {}
+  private record StartLine(String t, long at) implements LiveEvent {}
 
-  private record TextLine(String t, String text) {}
-
-  private record ResultLine(String t, Row row) {}
+  private record ResultLine(String t, Row row) implements LiveEvent {}
 
   private record EventLine(
-      String t, int p, String c, String k, long at, long since, long v, @Nullable String d) {}
+      String t, int p, String c, String k, long at, long since, long v, @Nullable String d)
+      implements LiveEvent {}
 
   private final class ProgressStream extends OutputStream {
     private final ByteArrayOutputStream line = new ByteArrayOutputStream();
@@ -267,7 +265,7 @@ public final class LiveDemo implements AutoCloseable {
         String text = line.toString(UTF_8).strip();
         line.reset();
         if (!text.isEmpty()) {
-          emit(new TextLine("progress", text));
+          emit(new LiveEvent.Message("progress", text));
         }
       } else {
         line.write(b);

@@ -4,7 +4,9 @@
  */
 package dev.paddock.cli.lab;
 
+import dev.paddock.cli.demo.LiveEvent;
 import dev.paddock.cli.demo.LivePlan;
+import dev.paddock.cli.process.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -48,15 +50,16 @@ final class Run {
     return plan;
   }
 
-  void publish(String line) {
+  void publish(LiveEvent event) {
+    String line = Json.write(event);
     lock.lock();
     try {
       // At the size limit, drop only timeline events, so that the result is never lost.
-      boolean mark = line.startsWith("{\"t\":\"mark\"");
+      boolean mark = event.t().equals("mark");
       if (finished || (mark && lines.size() > MAX_EVENTS)) {
         return;
       }
-      hasResult |= line.startsWith("{\"t\":\"row\"");
+      hasResult |= event.t().equals("row");
       lines.add(mark && lines.size() == MAX_EVENTS ? TRUNCATED_EVENT : line);
       changed.signalAll();
     } finally {

@@ -5,8 +5,8 @@
 package dev.paddock.cli.lab;
 
 import dev.paddock.cli.demo.LiveDemo;
+import dev.paddock.cli.demo.LiveEvent;
 import dev.paddock.cli.demo.LivePlan;
-import dev.paddock.cli.process.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -70,7 +70,7 @@ final class RunQueue implements AutoCloseable {
       runner.getQueue().removeIf(task -> task instanceof Task queued && queued.run.isOver());
       Run run = new Run(Long.toString(++lastId), plan);
       if (runsById.values().stream().anyMatch(each -> !each.isOver())) {
-        run.publish(Json.write(Map.of("t", "progress", "text", "Waiting for another page's run.")));
+        run.publish(new LiveEvent.Message("progress", "Waiting for another page's run."));
       }
       runner.execute(new Task(run));
       runsById.put(run.id(), run);
@@ -110,14 +110,10 @@ final class RunQueue implements AutoCloseable {
       }
       // If the user canceled only this run, the thread continues with the next run.
     } catch (RuntimeException e) {
-      run.publish(errorEvent("failed: " + e));
+      run.publish(new LiveEvent.Message("error", "failed: " + e));
     } finally {
       run.end();
     }
-  }
-
-  private static String errorEvent(String text) {
-    return Json.write(Map.of("t", "error", "text", text));
   }
 
   @Nullable Run find(String id) {

@@ -18,7 +18,7 @@ final class LiveDemoIT {
   void run_stoppedWhileRedisStarts_doesNotBeginEvenIfTheInterruptIsLost() {
     LivePlan plan =
         new LivePlan("paddock-wait", "standalone", 2, 5, 200, 150, null, null, null, null, null);
-    List<String> told = new CopyOnWriteArrayList<>();
+    List<LiveEvent> told = new CopyOnWriteArrayList<>();
     try (LiveDemo demo = new LiveDemo()) {
       assertThatExceptionOfType(InterruptedException.class)
           .isThrownBy(() -> demo.run(plan, told::add, () -> !told.isEmpty()));

@@ -338,7 +338,10 @@ final class Chromium implements AutoCloseable {
       } else if (json.get("method") instanceof String method) {
         boolean error =
             method.equals("Runtime.exceptionThrown")
-                || (method.equals("Log.entryAdded") && message.contains("\"level\":\"error\""));
+                || (method.equals("Log.entryAdded")
+                    && json.get("params") instanceof Map<?, ?> parameters
+                    && parameters.get("entry") instanceof Map<?, ?> entry
+                    && "error".equals(entry.get("level")));
         if (error) {
           pageErrors.add(message);
         }
