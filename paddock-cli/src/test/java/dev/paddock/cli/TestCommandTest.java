@@ -374,7 +374,7 @@ final class TestCommandTest {
     String pom = Files.readString(home.resolve("pom.xml"));
     write("pom.xml", pom.replace("</modules>", "<module>paddock-new</module>\n</modules>"));
 
-    run(0, "--ci", "--no-lint", "--except", "core", "--except=spring-boot-compat", "--except=cli");
+    run(0, "--ci", "--no-lint", "--except", "core", "--except=spring-boot-compat", "--except=demo");
 
     for (String module : List.of("paddock-new", "paddock-redis", "paddock-spring-boot-adopt")) {
       assertThat(home.resolve(module + "/target/selected")).exists();
