@@ -4,10 +4,9 @@
  */
 package dev.paddock.redis.internal;
 
+import static dev.paddock.redis.internal.RedisUriText.PARSER;
 import static dev.paddock.redis.internal.RedisUriText.malformed;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.net.URLDecoder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,8 +18,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed Redis URI, the same for every client. Errors never quote the URI. If a password has an
- * unencoded special character, part of the password can be parsed as any other component.
+ * A parsed Redis URI, the same for every client. Errors never quote the URI.
+ *
+ * <p>It accepts more than {@code UriParser.parseAuthority}: a password without a user, an IPv6
+ * address with a zone, and an empty port.
  *
  * @param hosts a server, Sentinels, cluster seed nodes or Redlock servers
  * @param primaryName the name that Sentinels know the primary by; null without Sentinels
@@ -94,7 +95,7 @@ public record RedisAddress(
     Map<String, String> parameters = parameters(parts.group(3), sentinels);
     String primary =
         parameters.getOrDefault(
-            "sentinelmasterid", fragment == null ? null : percentDecode(fragment));
+            "sentinelmasterid", fragment == null ? null : PARSER.percentDecode(fragment));
     if (sentinels && (primary == null || !primary.matches("[A-Za-z0-9._-]+"))) {
       throw malformed("the name of the primary after '#' is missing or malformed");
     }
@@ -105,11 +106,11 @@ public record RedisAddress(
     }
     String credentials = authority.substring(0, Math.max(0, at));
     int colon = credentials.indexOf(':');
-    String password = percentDecode(credentials.substring(colon + 1));
+    String password = PARSER.percentDecode(credentials.substring(colon + 1));
     return new RedisAddress(
         List.copyOf(hosts),
         scheme.startsWith("rediss") || scheme.equals("redlocks"),
-        colon > 0 ? percentDecode(credentials.substring(0, colon)) : null,
+        colon > 0 ? PARSER.percentDecode(credentials.substring(0, colon)) : null,
         password.isEmpty() ? null : password,
         path.length() > 1 ? Integer.parseInt(path.substring(1)) : 0,
         primary,
@@ -130,7 +131,7 @@ public record RedisAddress(
       if (!ALLOWED_PARAMETERS.contains(name) && !(sentinels && name.equals("sentinelmasterid"))) {
         throw malformed("a parameter is neither clientName nor verifyPeer");
       }
-      parameters.put(name, percentDecode(parameter.substring(equals + 1)));
+      parameters.put(name, PARSER.percentDecode(parameter.substring(equals + 1)));
     }
     return Map.copyOf(parameters);
   }
@@ -145,20 +146,7 @@ public record RedisAddress(
     if (!hasPort || colon == text.length() - 1) {
       return new HostPort(name, defaultPort);
     }
-    String digits = text.substring(colon + 1);
-    int port = digits.matches("[0-9]{1,5}") ? Integer.parseInt(digits) : 0;
-    if (port < 1 || port > 65535) {
-      throw malformed("the port must be a number from 1 to 65535");
-    }
-    return new HostPort(name, port);
-  }
-
-  private static String percentDecode(String text) {
-    try {
-      return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
-    } catch (IllegalArgumentException e) {
-      throw malformed("a '%' is not followed by two hexadecimal digits");
-    }
+    return new HostPort(name, PARSER.parsePort(text.substring(colon + 1)));
   }
 
   public TlsVerification tlsVerification() {

@@ -7,21 +7,19 @@ package dev.paddock.redis.internal;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.UriParser;
 import java.net.URLEncoder;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Client-independent helpers for the text of Redis URIs.
- *
- * <p>Errors never quote any part of a URI, or a parser's exception. An unencoded {@code /}, {@code
- * ?}, {@code #} or {@code @} can move part of a password into any other component.
- */
+/** Client-independent helpers for the text of Redis URIs. Errors never quote any part of a URI. */
 public final class RedisUriText {
-  private static final String SYNTAX_HELP =
-      "; write redis://user:password@host:6379/0 (rediss:// for TLS) and percent-encode special"
-          + " characters of user and password. With Sentinels:"
-          + " redis-sentinel://user:password@host1:26379,host2:26379/0#name-of-the-primary";
+  static final UriParser PARSER =
+      new UriParser(
+          "Redis",
+          "write redis://user:password@host:6379/0 (rediss:// for TLS) and percent-encode special"
+              + " characters of user and password. With Sentinels:"
+              + " redis-sentinel://user:password@host1:26379,host2:26379/0#name-of-the-primary");
 
   /** Matches an address without a scheme. It needs a port, or any word would pass for a host. */
   private static final Pattern HOST_AND_PORT = Pattern.compile("[^/?#]+:[0-9]+([/?].*)?");
@@ -130,7 +128,7 @@ public final class RedisUriText {
 
   /** Creates the exception for a malformed URI. The reason must not quote any part of the URI. */
   public static IllegalArgumentException malformed(String what) {
-    return new IllegalArgumentException("malformed Redis URI: " + what + SYNTAX_HELP);
+    return PARSER.malformed(what);
   }
 
   public static String formatAddress(String host, int port) {
