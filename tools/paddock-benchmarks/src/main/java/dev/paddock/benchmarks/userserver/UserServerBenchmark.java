@@ -17,6 +17,7 @@ import dev.paddock.Paddock;
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
 import dev.paddock.benchmarks.contenders.LuaScript;
+import dev.paddock.benchmarks.results.Pairs;
 import dev.paddock.benchmarks.results.Unmeasured;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.internal.RedisUriText;
@@ -35,7 +36,6 @@ import io.lettuce.core.codec.ByteArrayCodec;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -225,10 +225,7 @@ public final class UserServerBenchmark implements AutoCloseable {
   record Quantiles(double p50, double p99) {}
 
   static Quantiles quantiles(double[] values) {
-    double[] sorted = values.clone();
-    Arrays.sort(sorted);
-    return new Quantiles(
-        sorted[(sorted.length - 1) / 2], sorted[(int) Math.ceil(0.99 * sorted.length) - 1]);
+    return new Quantiles(Pairs.quantile(0.5, values), Pairs.quantile(0.99, values));
   }
 
   private StageResult roundTrip() {
