@@ -8,5 +8,6 @@ module dev.paddock.redis {
   exports dev.paddock.redis.internal to
       dev.paddock.redis.jedis,
       dev.paddock.redis.lettuce,
-      dev.paddock.spring.boot;
+      dev.paddock.spring.boot,
+      dev.paddock.testkit;
 }

@@ -4,7 +4,9 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.redis.internal.InfoReply;
 import java.time.Duration;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 record ReplicationInfo(boolean primary, boolean replicaInSync, long offset, long replicasOnline) {
@@ -13,24 +15,15 @@ record ReplicationInfo(boolean primary, boolean replicaInSync, long offset, long
   static ReplicationInfo of(RedisServerProcess server) {
     // Use a new connection, because a server may drop its clients when it becomes a replica.
     try (RedisCommands commands = server.connect()) {
-      String info = commands.text("INFO", "replication");
-      boolean primary = info.contains("role:master\r\n");
-      String offset = fieldValue(info, primary ? "master_repl_offset:" : "slave_repl_offset:");
+      Map<String, String> info = InfoReply.parse(commands.text("INFO", "replication"));
+      boolean primary = "master".equals(info.get("role"));
+      String offset = info.getOrDefault(primary ? "master_repl_offset" : "slave_repl_offset", "0");
       boolean inSync =
-          info.contains("master_link_status:up\r\n")
-              && info.contains("master_sync_in_progress:0\r\n");
-      long online = info.lines().filter(line -> line.contains(",state=online,")).count();
-      return new ReplicationInfo(
-          primary, inSync, offset.isEmpty() ? 0 : Long.parseLong(offset), online);
+          "up".equals(info.get("master_link_status"))
+              && "0".equals(info.get("master_sync_in_progress"));
+      long online = info.values().stream().filter(each -> each.contains(",state=online,")).count();
+      return new ReplicationInfo(primary, inSync, Long.parseLong(offset), online);
     }
-  }
-
-  private static String fieldValue(String info, String name) {
-    return info.lines()
-        .filter(line -> line.startsWith(name))
-        .map(line -> line.substring(name.length()))
-        .findFirst()
-        .orElse("");
   }
 
   static void awaitUntil(String what, BooleanSupplier condition) {

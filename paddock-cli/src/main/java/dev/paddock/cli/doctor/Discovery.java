@@ -11,6 +11,7 @@ import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.RawCommands;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.InfoReply;
 import dev.paddock.redis.lettuce.LettuceServers;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
@@ -272,7 +273,7 @@ final class Discovery {
     List<RedisClusterNode> nodes;
     try {
       state =
-          query(entry.address(), () -> ServerInfo.parse(entry.connection().sync().clusterInfo()));
+          query(entry.address(), () -> InfoReply.parse(entry.connection().sync().clusterInfo()));
       nodes = List.copyOf(ClusterPartitionParser.parse(entry.connection().sync().clusterNodes()));
     } catch (RedisException e) {
       checks.fault(
@@ -345,7 +346,7 @@ final class Discovery {
     terminal.showProgress("asking " + address);
     try {
       StatefulRedisConnection<byte[], byte[]> connection = servers.connect(uri);
-      Map<String, String> info = query(address, () -> ServerInfo.parse(connection.sync().info()));
+      Map<String, String> info = query(address, () -> InfoReply.parse(connection.sync().info()));
       if ("sentinel".equals(ServerInfo.mode(info))) {
         reportUnexpectedSentinel(address, info);
         return null;

@@ -34,18 +34,6 @@ record ServerInfo(
     pingNanos = pingNanos.stream().sorted().toList();
   }
 
-  /** Reads lines of the form {@code name:value}. */
-  static Map<String, String> parse(String info) {
-    Map<String, String> all = new HashMap<>();
-    for (String line : info.split("\r?\n", -1)) {
-      int colon = line.indexOf(':');
-      if (colon > 0 && line.charAt(0) != '#') {
-        all.put(line.substring(0, colon), line.substring(colon + 1));
-      }
-    }
-    return all;
-  }
-
   String infoText(String name) {
     return info.getOrDefault(name, "");
   }

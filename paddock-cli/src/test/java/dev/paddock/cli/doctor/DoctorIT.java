@@ -18,6 +18,7 @@ import dev.paddock.cli.tool.Ran;
 import dev.paddock.internal.lease.TickClaim;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.InfoReply;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisClusterProcess;
@@ -241,7 +242,7 @@ final class DoctorIT {
             .until(
                 () ->
                     ServerInfo.Replica.parse(
-                                ServerInfo.parse(
+                                InfoReply.parse(
                                         servers.primary().console().text("INFO", "replication"))
                                     .getOrDefault("slave0", ""))
                             .lagSeconds()

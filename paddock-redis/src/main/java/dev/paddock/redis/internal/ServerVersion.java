@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 public record ServerVersion(String text, int major, int minor) {
 
   private static final Pattern MAJOR_MINOR = Pattern.compile("^(\\d{1,9})\\.(\\d{1,9})");
-  private static final Pattern VERSION_LINE = Pattern.compile("(?m)^redis_version:([^\r\n]*)");
 
   public static @Nullable ServerVersion parse(String text) {
     Matcher numbers = MAJOR_MINOR.matcher(text);
@@ -23,7 +22,6 @@ public record ServerVersion(String text, int major, int minor) {
   }
 
   public static @Nullable ServerVersion parseInfo(String info) {
-    Matcher line = VERSION_LINE.matcher(info);
-    return line.find() ? parse(line.group(1).trim()) : null;
+    return parse(InfoReply.parse(info).getOrDefault("redis_version", ""));
   }
 }

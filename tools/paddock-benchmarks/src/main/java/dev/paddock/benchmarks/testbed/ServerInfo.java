@@ -5,20 +5,22 @@
 package dev.paddock.benchmarks.testbed;
 
 import dev.paddock.benchmarks.BenchmarkException;
+import dev.paddock.redis.internal.InfoReply;
 import dev.paddock.testkit.RedisConsole;
+import java.util.Map;
 
 /** One reply to Redis's {@code INFO} command. */
-public record ServerInfo(String text) {
+public record ServerInfo(Map<String, String> fields) {
   public static ServerInfo of(RedisConsole redis, String section) {
-    return new ServerInfo(redis.text("INFO", section));
+    return new ServerInfo(InfoReply.parse(redis.text("INFO", section)));
   }
 
   public double number(String field) {
-    return text.lines()
-        .filter(line -> line.startsWith(field + ":"))
-        .map(line -> Double.valueOf(line.substring(field.length() + 1)))
-        .findFirst()
-        .orElseThrow(() -> new BenchmarkException("Redis does not report " + field, null));
+    String value = fields.get(field);
+    if (value == null) {
+      throw new BenchmarkException("Redis does not report " + field, null);
+    }
+    return Double.parseDouble(value);
   }
 
   public double cpuSeconds() {

@@ -71,14 +71,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   public String redisVersion() {
-    return server
-        .console()
-        .text("INFO", "server")
-        .lines()
-        .filter(line -> line.startsWith("redis_version:"))
-        .map(line -> line.substring("redis_version:".length()).strip())
-        .findFirst()
-        .orElse("?");
+    return ServerInfo.of(server.console(), "server").fields().getOrDefault("redis_version", "?");
   }
 
   public void log(String text) {
