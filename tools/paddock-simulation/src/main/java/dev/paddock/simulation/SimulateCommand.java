@@ -4,7 +4,6 @@
  */
 package dev.paddock.simulation;
 
-import static dev.paddock.simulation.run.Json.quoted;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.simulation.mutation.Mutation;
@@ -20,6 +19,7 @@ import dev.paddock.simulation.world.Violation;
 import dev.paddock.simulation.world.World;
 import java.io.PrintWriter;
 import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,6 +36,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 @Command(
     name = "./paddock simulate",
@@ -348,40 +351,34 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  static String jsonReport(
+  private static ObjectNode jsonReport(
       long worlds,
       double seconds,
       Map<Kind, Long> faultCounts,
       TrafficReport traffic,
       List<FailedRun> found,
       long from) {
-    StringBuilder text = new StringBuilder();
-    text.append("{\"seeds\":").append(worlds);
-    text.append(",\"firstSeed\":").append(from);
-    text.append(",\"secondsElapsed\":").append(String.format(Locale.ROOT, "%.3f", seconds));
-    text.append(",\"faultsInjected\":{");
-    text.append(
-        faultCounts.entrySet().stream()
-            .map(entry -> quoted(entry.getKey().label()) + ":" + entry.getValue())
-            .collect(Collectors.joining(",")));
-    text.append(traffic.isEmpty() ? "}" : "},\"traffic\":" + traffic.json());
-    text.append(",\"violations\":[");
-    text.append(
-        found.stream()
-            .map(
-                each ->
-                    "{\"invariant\":"
-                        + quoted(each.violation().invariant().name())
-                        + ",\"world\":"
-                        + quoted(each.world().label())
-                        + ",\"seed\":"
-                        + each.seed()
-                        + ",\"what\":"
-                        + quoted(each.violation().description())
-                        + ",\"replay\":"
-                        + quoted(each.replayCommand())
-                        + "}")
-            .collect(Collectors.joining(",")));
-    return text.append("]}").toString();
+    ObjectNode report =
+        JsonNodeFactory.instance
+            .objectNode()
+            .put("seeds", worlds)
+            .put("firstSeed", from)
+            .put("secondsElapsed", BigDecimal.valueOf(seconds).setScale(3, RoundingMode.HALF_UP));
+    ObjectNode faults = report.putObject("faultsInjected");
+    faultCounts.forEach((kind, times) -> faults.put(kind.label(), times));
+    if (!traffic.isEmpty()) {
+      report.set("traffic", traffic.json());
+    }
+    ArrayNode violations = report.putArray("violations");
+    for (FailedRun each : found) {
+      violations
+          .addObject()
+          .put("invariant", each.violation().invariant().name())
+          .put("world", each.world().label())
+          .put("seed", each.seed())
+          .put("what", each.violation().description())
+          .put("replay", each.replayCommand());
+    }
+    return report;
   }
 }

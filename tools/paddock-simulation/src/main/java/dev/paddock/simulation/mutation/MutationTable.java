@@ -4,7 +4,6 @@
  */
 package dev.paddock.simulation.mutation;
 
-import dev.paddock.simulation.run.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -13,6 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Runs the mutations, and reports which invariant caught each. */
 public final class MutationTable {
@@ -97,23 +99,18 @@ public final class MutationTable {
     return ((List<?>) result).stream().map(String::valueOf).toList();
   }
 
-  private static String report(List<Row> rows) {
-    StringBuilder text = new StringBuilder("{\"mutations\":[");
-    String separator = "";
+  private static ObjectNode report(List<Row> rows) {
+    ObjectNode report = JsonNodeFactory.instance.objectNode();
+    ArrayNode mutations = report.putArray("mutations");
     for (Row row : rows) {
       boolean caught = !row.result().isEmpty();
-      text.append(separator)
-          .append("{\"mutation\":")
-          .append(Json.quoted(row.mutation().name()))
-          .append(",\"invariant\":")
-          .append(caught ? Json.quoted(row.result().get(0)) : "null")
-          .append(",\"worlds\":")
-          .append(caught ? row.result().get(2) : String.valueOf(MAX_RUNS))
-          .append(",\"seed\":")
-          .append(caught ? row.result().get(1) : "null")
-          .append("}");
-      separator = ",";
+      mutations
+          .addObject()
+          .put("mutation", row.mutation().name())
+          .put("invariant", caught ? row.result().get(0) : null)
+          .put("worlds", caught ? Long.parseLong(row.result().get(2)) : MAX_RUNS)
+          .put("seed", caught ? Long.valueOf(row.result().get(1)) : null);
     }
-    return text.append("]}").toString();
+    return report;
   }
 }

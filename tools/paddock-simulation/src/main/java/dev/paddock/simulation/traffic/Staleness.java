@@ -5,7 +5,6 @@
 package dev.paddock.simulation.traffic;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.joining;
 
 import dev.paddock.simulation.traffic.TrafficShape.CacheKind;
 import dev.paddock.simulation.traffic.WriteRounds.Outcome;
@@ -18,6 +17,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
  * Checks that a cache is no staler than plain Spring's (I50), for each kind of cache and of write.
@@ -149,19 +150,19 @@ public final class Staleness {
     return lines;
   }
 
-  String json() {
-    String counts =
-        "\"rounds\":%d,\"paddockOldRows\":%d,\"controlOldRows\":%d,\"paddockLostUpdates\":%d,"
-            + "\"controlLostUpdates\":%d";
-    return totals.entrySet().stream()
-        .map(
-            each ->
-                "{\"cache\":\"%s\",\"write\":\"%s\",%s}"
-                    .formatted(
-                        label(each.getKey().cache),
-                        label(each.getKey().write),
-                        each.getValue().format(counts)))
-        .collect(joining(",", "[", "]"));
+  ArrayNode json() {
+    ArrayNode rows = JsonNodeFactory.instance.arrayNode();
+    totals.forEach(
+        (row, sum) ->
+            rows.addObject()
+                .put("cache", label(row.cache))
+                .put("write", label(row.write))
+                .put("rounds", sum.rounds)
+                .put("paddockOldRows", sum.oldRows.paddock())
+                .put("controlOldRows", sum.oldRows.control())
+                .put("paddockLostUpdates", sum.lostUpdates.paddock())
+                .put("controlLostUpdates", sum.lostUpdates.control()));
+    return rows;
   }
 
   private static String label(Enum<?> name) {

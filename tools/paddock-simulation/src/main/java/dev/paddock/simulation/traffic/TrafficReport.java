@@ -6,7 +6,6 @@ package dev.paddock.simulation.traffic;
 
 import static dev.paddock.simulation.traffic.TrafficHistory.TOLERANCE_NANOS;
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.joining;
 import static java.util.stream.Collectors.toMap;
 
 import dev.paddock.simulation.traffic.TrafficCall.LoadStatus;
@@ -19,6 +18,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Compares traffic runs with their controls, and names the main cause where Paddock did worse. */
 public final class TrafficReport {
@@ -118,9 +120,27 @@ public final class TrafficReport {
       return 0;
     }
 
-    private String format(String pattern) {
+    private String columns() {
       return String.format(
-          Locale.ROOT, pattern, calls, loads, errors, meanMillis(), millisAt(0.9), millisAt(0.99));
+          Locale.ROOT,
+          "%,11d %,11d %,11d %,8d %,8d %,8d",
+          calls,
+          loads,
+          errors,
+          meanMillis(),
+          millisAt(0.9),
+          millisAt(0.99));
+    }
+
+    private ObjectNode json() {
+      return JsonNodeFactory.instance
+          .objectNode()
+          .put("calls", calls)
+          .put("loads", loads)
+          .put("errors", errors)
+          .put("meanMillis", meanMillis())
+          .put("p90Millis", millisAt(0.9))
+          .put("p99Millis", millisAt(0.99));
     }
   }
 
@@ -215,12 +235,11 @@ public final class TrafficReport {
   }
 
   public List<String> lines() {
-    String row = "%,11d %,11d %,11d %,8d %,8d %,8d";
     List<String> lines = new ArrayList<>();
     lines.add("Traffic in " + runs + " runs, beside a control that gets, loads and sets:");
     lines.add("                calls       loads      errors  mean ms   p90 ms   p99 ms");
-    lines.add("  Paddock " + paddock.format(row));
-    lines.add("  control " + control.format(row));
+    lines.add("  Paddock " + paddock.columns());
+    lines.add("  control " + control.columns());
     if (!regressions.isEmpty()) {
       lines.add("  worse in     runs    first seed  mostly because a call");
     }
@@ -248,28 +267,26 @@ public final class TrafficReport {
     return lines;
   }
 
-  public String json() {
-    String side =
-        "{\"calls\":%d,\"loads\":%d,\"errors\":%d,\"meanMillis\":%d,\"p90Millis\":%d,"
-            + "\"p99Millis\":%d}";
-    String kinds =
-        regressions.entrySet().stream()
-            .map(
-                each ->
-                    "{\"measure\":\"%s\",\"cause\":\"%s\",\"runs\":%s,\"firstSeed\":%s}"
-                        .formatted(
-                            label(each.getKey().measure),
-                            label(each.getKey().cause),
-                            each.getValue().count,
-                            each.getValue().first))
-            .collect(joining(","));
-    String stale = staleness.isEmpty() ? "" : ",\"staleness\":" + staleness.json();
-    String limits =
-        incidents == 0
-            ? ""
-            : ",\"incidents\":{\"runs\":%s,\"atypical\":%s}".formatted(incidents, atypical.count);
-    return "{\"runs\":%s,\"paddock\":%s,\"control\":%s,\"worse\":[%s]%s%s}"
-        .formatted(runs, paddock.format(side), control.format(side), kinds, stale, limits);
+  public ObjectNode json() {
+    ObjectNode report = JsonNodeFactory.instance.objectNode().put("runs", runs);
+    report.set("paddock", paddock.json());
+    report.set("control", control.json());
+    ArrayNode worse = report.putArray("worse");
+    regressions.forEach(
+        (kind, seeds) ->
+            worse
+                .addObject()
+                .put("measure", label(kind.measure))
+                .put("cause", label(kind.cause))
+                .put("runs", seeds.count)
+                .put("firstSeed", seeds.first));
+    if (!staleness.isEmpty()) {
+      report.set("staleness", staleness.json());
+    }
+    if (incidents > 0) {
+      report.putObject("incidents").put("runs", incidents).put("atypical", atypical.count);
+    }
+    return report;
   }
 
   private static String label(Enum<?> name) {

@@ -30,7 +30,7 @@ final class StalenessTest {
     assertThat(bulk.oldRows().paddock()).isZero();
     assertThat(report.lines())
         .contains(bulk.format("  %8d %8d %8d %8d %8d  adopted     ") + WriteKind.BULK_EDIT.text);
-    assertThat(report.json())
+    assertThat(report.json().toString())
         .contains(
             bulk.format(
                 "\"bulk_edit\",\"rounds\":%d,\"paddockOldRows\":%d,\"controlOldRows\":%d,"));

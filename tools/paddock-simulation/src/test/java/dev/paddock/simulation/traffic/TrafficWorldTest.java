@@ -23,7 +23,8 @@ final class TrafficWorldTest {
     TrafficReport report = simulator.traffic();
     assertThat(report.paddock.calls).isGreaterThan(100).isEqualTo(report.control.calls);
     assertThat(report.paddock.loads).isPositive().isLessThan(report.control.loads);
-    assertThat(report.json()).contains("\"runs\":3,", "\"loads\":" + report.control.loads + ",");
+    assertThat(report.json().toString())
+        .contains("\"runs\":3,", "\"loads\":" + report.control.loads + ",");
   }
 
   @Tag("full")

@@ -40,7 +40,8 @@ final class TypicalBoundsTest {
       simulator.runAndRecord(WorldType.PERMITS, atypicalRun(seed));
     }
     assertThat(simulator.failures()).isEmpty();
-    assertThat(simulator.traffic().json()).contains("\"incidents\":{\"runs\":4,\"atypical\":4}");
+    assertThat(simulator.traffic().json().toString())
+        .contains("\"incidents\":{\"runs\":4,\"atypical\":4}");
     assertThat(simulator.traffic().lines())
         .anyMatch(line -> line.endsWith("4 of 4, first with seed " + first));
 
