@@ -16,6 +16,7 @@ import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.tool.CompletionCommand;
 import dev.paddock.cli.tool.ExitCodes;
 import java.io.PrintWriter;
+import java.util.Arrays;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -45,7 +46,9 @@ public final class PaddockCommand implements Runnable {
 
   public static void main(String[] args) {
     Logging.configure();
-    if (!Arguments.wereDecodedCorrectly(args)) {
+    // The JVM replaces each byte that it cannot decode with U+FFFD, so a command would act on the
+    // wrong key. The C locale, which is common in cron jobs and containers, decodes only ASCII.
+    if (Arrays.stream(args).anyMatch(arg -> arg.contains("\uFFFD"))) {
       System.err.println(
           "The arguments contain characters that Java can't read in this locale: set"
               + " LC_ALL=C.UTF-8, or another UTF-8 locale (locale -a lists them)");

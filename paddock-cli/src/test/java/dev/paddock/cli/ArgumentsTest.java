@@ -13,42 +13,35 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales")
 final class ArgumentsTest {
-  @ParameterizedTest
-  @CsvSource({
-    "gr??e, java jar größe, ANSI_X3.4-1968, false",
-    "gr\uFFFD\uFFFDe, java jar größe, US-ASCII, false",
-    "what?, java jar what?, ANSI_X3.4-1968, true",
-    "what?, /home/jürgen/java jar what?, ANSI_X3.4-1968, true",
-    "größe?, java jar größe?, UTF-8, true",
-    "größe, java jar größe, UTF-8, true",
-  })
-  void argumentCheck_failsOnlyIfTheJvmReplacedAnUndecodableCharacter(
-      String arg, String typed, String encoding, boolean readable) {
-    byte[] parts = (typed.replace(' ', '\0') + '\0').getBytes(UTF_8);
-    assertThat(Arguments.wereDecodedCorrectly(new String[] {arg}, encoding, parts))
-        .isEqualTo(readable);
+  @Test
+  void nonAsciiArgument_inTheCLocale_isRejectedWithLocaleAdvice() throws Exception {
+    assertThat(usageErrorInTheCLocale("gr\\303\\266\\303\\237e")).contains("set LC_ALL=C.UTF-8");
   }
 
   @Test
-  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux's locales and /proc/self/cmdline")
-  void nonAsciiArgument_inTheCLocale_isRejectedWithLocaleAdvice() throws Exception {
+  void questionMark_inTheCLocale_reachesTheCommand() throws Exception {
+    assertThat(usageErrorInTheCLocale("what?")).contains("what?").doesNotContain("LC_ALL");
+  }
+
+  /** Passes the argument through printf, so that its bytes do not depend on this JVM's locale. */
+  private static String usageErrorInTheCLocale(String argument) throws Exception {
     ProcessBuilder shell =
         new ProcessBuilder(
             "sh",
             "-c",
-            "exec \"$0\" -cp \"$1\" dev.paddock.cli.PaddockCommand lease show"
-                + " \"$(printf 'gr\\303\\266\\303\\237e')\" --redis redis://127.0.0.1:1",
+            "exec \"$0\" -cp \"$1\" dev.paddock.cli.PaddockCommand lease release x"
+                + " --redis redis://127.0.0.1:1 --owner \"$(printf \"$2\")\"",
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            System.getProperty("java.class.path"));
+            System.getProperty("java.class.path"),
+            argument);
     shell.environment().put("LC_ALL", "C");
     Process process = shell.redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    assertThat(said).contains("set LC_ALL=C.UTF-8");
     assertThat(process.exitValue()).isEqualTo(ExitCodes.USAGE);
+    return output;
   }
 }
