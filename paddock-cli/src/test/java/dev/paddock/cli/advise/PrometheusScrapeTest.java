@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.Enumeration;
@@ -22,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class PrometheusScrapeTest {
@@ -157,9 +159,23 @@ final class PrometheusScrapeTest {
   }
 
   @Test
-  void parse_lineOverOneMegabyte_failsNamingTheLineAndTheLimit() {
+  void parse_scrapeOverFiftyMegabytes_failsNamingTheLimit() {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> parse(List.of("# HELP", "x".repeat(1_000_001))))
-        .withMessageContaining("line 2 is longer than 1 MB");
+        .isThrownBy(() -> parse(Collections.nCopies(50, "#".repeat(1_000_000))))
+        .withMessageContaining("larger than 50 MB");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"UTF-8,false", "UTF-8,true", "UTF-16LE,true", "UTF-16BE,true"})
+  void parse_fileSavedOnWindows_readsItsLabelsAndCountsItsLines(Charset charset, boolean marked)
+      throws IOException {
+    String text = (marked ? "\uFEFF" : "") + "paddock_read_total{cache=\"größe\"} 7\r\n\r\n";
+    InputStream valid = new ByteArrayInputStream(text.getBytes(charset));
+    InputStream invalid = new ByteArrayInputStream((text + "x{").getBytes(charset));
+
+    assertThat(new PrometheusScrape(valid).readCount("größe")).isEqualTo(7);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> new PrometheusScrape(invalid))
+        .withMessageStartingWith("line 3 ");
   }
 }
