@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo.redis;
 
+import dev.paddock.redis.internal.InfoReply;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
@@ -124,12 +125,7 @@ public final class RedisConnection implements AutoCloseable {
   }
 
   public String version() {
-    return info(commands)
-        .lines()
-        .filter(line -> line.startsWith("redis_version:"))
-        .map(line -> line.substring("redis_version:".length()).strip())
-        .findFirst()
-        .orElse("(unknown version)");
+    return InfoReply.parse(info(commands)).getOrDefault("redis_version", "(unknown version)");
   }
 
   /**
