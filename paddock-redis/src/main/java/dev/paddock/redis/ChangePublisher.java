@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  * plain PUBLISH by slot, so a script reaches only the channels in its keys' slot.
  */
 final class ChangePublisher {
-  private static final System.Logger log = System.getLogger(ChangePublisher.class.getPackageName());
+  private static final System.Logger log = System.getLogger("dev.paddock.redis");
   private static final long REJECTION_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The channel is passed as the key, which routes the script to the channel's slot. */

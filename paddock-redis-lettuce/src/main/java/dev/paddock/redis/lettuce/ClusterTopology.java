@@ -24,7 +24,7 @@ import reactor.core.Disposable;
 /** Reads and refreshes the slot map of Lettuce's cluster client. Thread-safe. */
 final class ClusterTopology {
 
-  private static final System.Logger log = System.getLogger(ClusterTopology.class.getPackageName());
+  private static final System.Logger log = System.getLogger("dev.paddock.redis.lettuce");
 
   private final RedisClusterClient client;
   private final Redactor redactor;

@@ -233,7 +233,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                   RedisCall.newArgs()));
     } catch (RuntimeException e) {
       // Give up on reconnecting, because the application has shut its client down.
-      System.getLogger(LettuceTransport.class.getPackageName())
+      System.getLogger("dev.paddock.redis.lettuce")
           .log(System.Logger.Level.DEBUG, () -> "can't reconnect: " + e.getClass().getName());
     }
   }
@@ -284,7 +284,7 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
       // Closing is best effort. Only daemon threads remain, and they end with the process.
-      System.getLogger(LettuceTransport.class.getPackageName())
+      System.getLogger("dev.paddock.redis.lettuce")
           .log(System.Logger.Level.DEBUG, "the Lettuce client did not close in time", e);
     }
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
  * longer than loading a value, and would delay every caller that waits in the first stampede.
  */
 final class PubSubPreloader {
-  private static final System.Logger log = System.getLogger(PubSubPreloader.class.getPackageName());
+  private static final System.Logger log = System.getLogger("dev.paddock.redis.lettuce");
 
   private PubSubPreloader() {}
 

@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  * at a reconnect.
  */
 final class SentinelPrimary implements PrimaryConnection {
-  private static final System.Logger log =
-      System.getLogger(PrimaryConnection.class.getPackageName());
+  private static final System.Logger log = System.getLogger("dev.paddock.redis.lettuce");
 
   private final Environment environment;
   private final RedisClient client;
