@@ -24,15 +24,21 @@ module dev.paddock.core {
       dev.paddock.redis.lettuce,
       dev.paddock.spring.boot,
       dev.paddock.zookeeper;
-  exports dev.paddock.internal.miss to
-      dev.paddock.spring.boot;
-  exports dev.paddock.internal.lease to
-      dev.paddock.spring.boot;
-  exports dev.paddock.internal.claim to
+  exports dev.paddock.internal.adopt to
       dev.paddock.micrometer,
       dev.paddock.redis,
       dev.paddock.spring.boot,
       dev.paddock.testkit;
+  exports dev.paddock.internal.adopt.miss to
+      dev.paddock.spring.boot;
+  exports dev.paddock.internal.lease to
+      dev.paddock.spring.boot;
+  exports dev.paddock.internal.loader to
+      dev.paddock.micrometer,
+      dev.paddock.spring.boot;
+  exports dev.paddock.internal.outbox to
+      dev.paddock.jdbc,
+      dev.paddock.spring.boot;
 
   uses dev.paddock.spi.LeaseStoreProvider;
   uses dev.paddock.spi.StoreProvider;

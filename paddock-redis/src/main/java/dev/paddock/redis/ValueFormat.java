@@ -6,7 +6,7 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoredEntry;

@@ -12,8 +12,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.AcquireReply.Status;

@@ -5,12 +5,12 @@
 package dev.paddock.internal.aside;
 
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.claim.WriteSequencer.Change;
-import dev.paddock.internal.claim.WriteSequencer.Write;
-import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.WriteSequencer.Change;
+import dev.paddock.internal.adopt.WriteSequencer.Write;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

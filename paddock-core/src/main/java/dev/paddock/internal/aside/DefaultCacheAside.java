@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
 import dev.paddock.ValuePolicy;
-import dev.paddock.internal.claim.UnprotectedMode;
+import dev.paddock.internal.adopt.UnprotectedMode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;

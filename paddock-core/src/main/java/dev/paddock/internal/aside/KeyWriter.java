@@ -4,8 +4,8 @@
  */
 package dev.paddock.internal.aside;
 
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.KeyRange;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -5,8 +5,8 @@
 package dev.paddock.internal.aside;
 
 import dev.paddock.CacheAside.ValueLoader;
+import dev.paddock.internal.adopt.ObserveModeStats;
 import dev.paddock.internal.aside.AsideKey.WriteTiming;
-import dev.paddock.internal.claim.ObserveModeStats;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,7 +5,7 @@
 
 /**
  * Cache-aside on an application's own keys, for plain Java and Spring. It builds on the {@code
- * claim} and {@code miss} packages.
+ * adopt} and {@code adopt.miss} packages.
  *
  * <p>{@code AsideRead} reads, and {@code AsideWrite} writes. While protection is off, {@code
  * UnprotectedGet} reads instead. Each Redis client implements {@code AsideKey} and {@code

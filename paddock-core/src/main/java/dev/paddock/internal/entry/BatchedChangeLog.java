@@ -5,8 +5,8 @@
 package dev.paddock.internal.entry;
 
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.claim.ChangeLog;
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.spi.ChangeLogRequest;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ShortLock;

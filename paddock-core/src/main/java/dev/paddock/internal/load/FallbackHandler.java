@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheEvent.Degraded.How;
 import dev.paddock.Otherwise;
-import dev.paddock.internal.claim.Claim;
+import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;

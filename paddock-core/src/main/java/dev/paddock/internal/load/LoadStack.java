@@ -5,10 +5,10 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.RecursiveLoadException;
-import dev.paddock.internal.claim.LoadDepth;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.loader.LoadDepth;
 import dev.paddock.spi.StoreKey;
 import java.util.Collection;
 import java.util.List;

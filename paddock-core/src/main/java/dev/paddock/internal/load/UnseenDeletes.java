@@ -6,7 +6,7 @@ package dev.paddock.internal.load;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.ConfirmLoads;
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.spi.AcquireReply.Reason;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;

@@ -12,11 +12,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.AppKey;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.AppKey;
-import dev.paddock.internal.miss.ClaimLoop;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;

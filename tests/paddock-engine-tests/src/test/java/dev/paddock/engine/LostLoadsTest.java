@@ -7,10 +7,10 @@ package dev.paddock.engine;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.claim.Claim;
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.claim.Grant.Fill;
+import dev.paddock.internal.adopt.Claim;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.Grant.Fill;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;

@@ -9,11 +9,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.AppKey;
-import dev.paddock.internal.miss.ClaimLoop;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.AppKey;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

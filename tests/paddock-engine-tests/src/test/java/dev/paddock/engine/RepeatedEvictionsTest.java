@@ -9,8 +9,8 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.KeyRange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.kotlin
 
-import dev.paddock.internal.claim.Protector
+import dev.paddock.internal.adopt.Protector
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext
 import dev.paddock.testkit.RedisServerProcess
 import java.time.Duration

@@ -9,7 +9,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.partitioningBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxState;
 import dev.paddock.spring.boot.fixture.EngineLog;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.HotKeys;
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.redis.AdoptedForm;

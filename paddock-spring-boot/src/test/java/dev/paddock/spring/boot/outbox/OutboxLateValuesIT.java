@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;

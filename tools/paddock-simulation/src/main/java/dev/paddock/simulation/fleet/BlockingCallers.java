@@ -5,7 +5,7 @@
 package dev.paddock.simulation.fleet;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.claim.Protector;
+import dev.paddock.internal.adopt.Protector;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Set;

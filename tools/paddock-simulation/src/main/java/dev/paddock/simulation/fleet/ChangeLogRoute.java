@@ -6,7 +6,7 @@ package dev.paddock.simulation.fleet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.claim.ChangeLog;
+import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.World;

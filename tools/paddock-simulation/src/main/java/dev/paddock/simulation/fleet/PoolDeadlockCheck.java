@@ -6,10 +6,10 @@ package dev.paddock.simulation.fleet;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.miss.ClaimLoop;
-import dev.paddock.internal.miss.UnsharedKey;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
+import dev.paddock.internal.adopt.miss.UnsharedKey;
 import dev.paddock.simulation.world.Invariant;
 import java.time.Duration;
 import java.util.ArrayDeque;

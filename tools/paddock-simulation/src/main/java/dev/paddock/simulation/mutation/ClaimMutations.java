@@ -15,9 +15,11 @@ import java.util.List;
  * refresh, and reads after a write.
  */
 final class ClaimMutations {
-  private static final String UNCONFIRMED_WRITES_FILE = ENGINE + "adopt/UnconfirmedWrites.java";
-  private static final String ORDERED_WRITES_FILE = ENGINE + "adopt/DefaultWriteSequencer.java";
-  private static final String REVOCATIONS_FILE = ENGINE + "adopt/LoadRevoker.java";
+  private static final String UNCONFIRMED_WRITES_FILE =
+      ENGINE + "adopt/engine/UnconfirmedWrites.java";
+  private static final String ORDERED_WRITES_FILE =
+      ENGINE + "adopt/engine/DefaultWriteSequencer.java";
+  private static final String REVOCATIONS_FILE = ENGINE + "adopt/engine/LoadRevoker.java";
 
   private ClaimMutations() {}
 
@@ -125,7 +127,7 @@ final class ClaimMutations {
         of(
             "repeat-keeps-first-time",
             "a key's next eviction does not postpone its waiting repeat",
-            ENGINE + "adopt/RepeatedEvictions.java",
+            ENGINE + "adopt/engine/RepeatedEvictions.java",
             "      remove(range);",
             "if (waiting.containsKey(range)) { return; }"),
         of(

@@ -32,7 +32,7 @@ final class TrafficMutations {
         of(
             "method-runs-twice",
             "a caller whose method has failed claims the key again",
-            ENGINE + "miss/ClaimLoop.java",
+            ENGINE + "adopt/miss/ClaimLoop.java",
             "? loaded",
             "? getAsync(loader, callerLeft)"),
         of(
@@ -104,7 +104,7 @@ final class TrafficMutations {
         of(
             "overload-any-arguments",
             "a timeout is passed on to callers with other arguments",
-            ENGINE + "claim/Claim.java",
+            ENGINE + "adopt/Claim.java",
             "Arrays.deepEquals(caller.arguments().toArray(), arguments.toArray())",
             "true"),
         of(

@@ -13,7 +13,7 @@ import java.util.List;
 final class UpdateMutations {
   private static final String CALL_FILE = ENGINE + "load/Call.java";
   private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
-  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "miss/UncommittedLoad.java";
+  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "adopt/miss/UncommittedLoad.java";
 
   private UpdateMutations() {}
 

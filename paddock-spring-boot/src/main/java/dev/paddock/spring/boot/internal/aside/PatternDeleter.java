@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.aside;
 
+import dev.paddock.internal.adopt.Deleter.ClearGuard;
 import dev.paddock.internal.aside.KeyWriter;
-import dev.paddock.internal.claim.Deleter.ClearGuard;
 import dev.paddock.spring.boot.internal.connection.KeyLister;
 import dev.paddock.spring.boot.internal.engine.BatchDeleter;
 import java.util.Iterator;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -6,13 +6,13 @@ package dev.paddock.spring.boot.internal.coordinated;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.ObserveModeStats;
-import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.claim.UnprotectedMode;
-import dev.paddock.internal.claim.WriteSequencer;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.ValueAccess;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.ObserveModeStats;
+import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.adopt.UnprotectedMode;
+import dev.paddock.internal.adopt.WriteSequencer;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.ValueAccess;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;

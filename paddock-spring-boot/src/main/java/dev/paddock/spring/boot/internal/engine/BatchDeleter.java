@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.engine;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.claim.ChangeLog;
-import dev.paddock.internal.claim.Deleter.ClearGuard;
+import dev.paddock.internal.adopt.Deleter.ClearGuard;
+import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;

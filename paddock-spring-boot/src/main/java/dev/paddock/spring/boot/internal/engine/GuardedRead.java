@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.engine;
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.ReadCircuitBreaker;
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.claim.ReadCircuitBreaker;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.engine;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.claim.UnprotectedMode;
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.UnprotectedMode;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Logs;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import java.lang.reflect.Method;
 import java.util.concurrent.CompletableFuture;

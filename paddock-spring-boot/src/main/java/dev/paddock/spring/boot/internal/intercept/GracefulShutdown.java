@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.Paddock;
-import dev.paddock.internal.claim.Protector;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;

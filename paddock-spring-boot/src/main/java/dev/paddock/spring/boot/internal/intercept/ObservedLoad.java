@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.intercept;
 
-import dev.paddock.internal.claim.ObserveModeStats;
-import dev.paddock.internal.claim.UnprotectedMode;
+import dev.paddock.internal.adopt.ObserveModeStats;
+import dev.paddock.internal.adopt.UnprotectedMode;
 import dev.paddock.spring.boot.internal.ReturnKind;
 import java.util.List;
 import java.util.Objects;

@@ -6,10 +6,10 @@ package dev.paddock.spring.boot.internal.load;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.ClaimLoop;
-import dev.paddock.internal.miss.UnsharedKey;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
+import dev.paddock.internal.adopt.miss.UnsharedKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;

@@ -8,10 +8,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.PaddockInterruptedException;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.internal.claim.Claimant;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.ClaimLoop;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;

@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.manager;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.WriteSequencer.Pending;
-import dev.paddock.internal.miss.ActiveLoad;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.WriteSequencer.Pending;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;

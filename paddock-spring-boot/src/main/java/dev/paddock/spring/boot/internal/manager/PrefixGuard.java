@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.paddock.internal.claim.ThreadBoundLoader.WrongThreadException;
+import dev.paddock.internal.loader.ThreadBoundLoader.WrongThreadException;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.time.Duration;

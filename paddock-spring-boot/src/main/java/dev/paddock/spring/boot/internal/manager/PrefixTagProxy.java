@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.manager;
 import dev.paddock.Cache;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
-import dev.paddock.internal.claim.Protector;
+import dev.paddock.internal.adopt.Protector;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.near;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spi.Environment;
 import dev.paddock.spring.boot.internal.Logs;
 import java.time.Duration;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.near;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -7,9 +7,9 @@ package dev.paddock.spring.boot.internal.outbox;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.Sha256;
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.WriteSequencer;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.jdbc.OutboxTransaction;
 import dev.paddock.redis.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.ClusterPrimaries;

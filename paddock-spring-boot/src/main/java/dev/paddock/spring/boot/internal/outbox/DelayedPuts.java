@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -6,9 +6,9 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.Protector;
-import dev.paddock.internal.claim.WriteSequencer.Command;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.ChangeCheck;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;

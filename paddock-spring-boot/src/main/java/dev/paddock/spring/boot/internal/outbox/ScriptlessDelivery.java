@@ -10,8 +10,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import dev.paddock.internal.RedisError;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.spi.Generation;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;

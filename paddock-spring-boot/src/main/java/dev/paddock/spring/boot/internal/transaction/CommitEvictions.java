@@ -4,12 +4,12 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.RawValues;
-import dev.paddock.internal.claim.WriteSequencer;
-import dev.paddock.internal.claim.WriteSequencer.Pending;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.adopt.WriteSequencer;
+import dev.paddock.internal.adopt.WriteSequencer.Pending;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import java.util.ArrayList;
 import java.util.Collection;

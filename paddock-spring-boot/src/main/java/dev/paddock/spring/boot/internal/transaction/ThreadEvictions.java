@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.transaction;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.OwnEvictions;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.OwnEvictions;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.watch;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;

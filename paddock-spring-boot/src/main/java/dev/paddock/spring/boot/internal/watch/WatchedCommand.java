@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.watch;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -6,12 +6,12 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.WriteSequencer;
-import dev.paddock.internal.claim.WriteSequencer.Change;
-import dev.paddock.internal.claim.WriteSequencer.Command;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.WriteSequencer;
+import dev.paddock.internal.adopt.WriteSequencer.Change;
+import dev.paddock.internal.adopt.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.Deleter;
-import dev.paddock.internal.claim.RawValues;
+import dev.paddock.internal.adopt.Deleter;
+import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.spring.boot.internal.connection.KeyLister;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;

@@ -6,10 +6,10 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.claim.Claim;
-import dev.paddock.internal.claim.Grant;
-import dev.paddock.internal.miss.ActiveLoad;
-import dev.paddock.internal.miss.AppKey;
+import dev.paddock.internal.adopt.Claim;
+import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.AppKey;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.writer;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.claim.EarlyRefresher;
-import dev.paddock.internal.miss.AppKey;
+import dev.paddock.internal.adopt.EarlyRefresher;
+import dev.paddock.internal.adopt.miss.AppKey;
 import java.time.Duration;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

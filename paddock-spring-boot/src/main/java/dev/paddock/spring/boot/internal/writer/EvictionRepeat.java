@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.LoadDepth;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.loader.LoadDepth;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.lock.LeaseStack;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import dev.paddock.internal.claim.KeyRange;
-import dev.paddock.internal.claim.WriteSequencer.Command;
+import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import org.jspecify.annotations.Nullable;
 

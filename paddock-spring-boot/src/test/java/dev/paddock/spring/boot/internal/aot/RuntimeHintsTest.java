@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.aot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.claim.Protector;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import static org.springframework.transaction.support.TransactionSynchronization
 import static org.springframework.transaction.support.TransactionSynchronizationManager.getSynchronizations;
 import static org.springframework.transaction.support.TransactionSynchronizationManager.registerSynchronization;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.internal.watch;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.claim.KeyRange;
+import dev.paddock.internal.adopt.KeyRange;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
