@@ -313,7 +313,7 @@ final class ArchitectureTest {
         .layer("miss")
         .definedBy(base + ".adopt.miss")
         .layer("load")
-        .definedBy(base + ".load")
+        .definedBy(base + ".load..")
         .layer("limit")
         .definedBy(base + ".limit")
         .layer("entry")

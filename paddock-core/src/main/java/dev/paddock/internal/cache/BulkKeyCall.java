@@ -7,7 +7,7 @@ package dev.paddock.internal.cache;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
-import dev.paddock.internal.load.Call;
+import dev.paddock.internal.load.call.Call;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;

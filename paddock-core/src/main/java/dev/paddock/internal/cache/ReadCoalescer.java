@@ -5,7 +5,7 @@
 package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.load.Call;
+import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.load.call.Call;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 

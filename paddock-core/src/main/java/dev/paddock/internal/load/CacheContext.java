@@ -15,6 +15,7 @@ import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.entry.LocalCaches;
 import dev.paddock.internal.limit.LoadLimiter;
+import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.PendingInvalidations;

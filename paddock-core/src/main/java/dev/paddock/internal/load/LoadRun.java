@@ -15,6 +15,10 @@ import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.load.bulk.BulkLoad;
+import dev.paddock.internal.load.call.ClaimCall;
+import dev.paddock.internal.load.call.LoadStack;
+import dev.paddock.internal.load.fill.FillLease;
 import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
@@ -27,7 +31,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One invocation of a loader. It is the loader's {@link LoadContext}, and holds its result. */
-final class LoadRun<K, V> implements LoadContext<K, V> {
+public final class LoadRun<K, V> implements LoadContext<K, V> {
 
   private final K key;
   private final StoreKey storeKey;
@@ -53,7 +57,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   EntryCoder.@Nullable Payload encodedValue;
 
   /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */
-  @Nullable LoadPermits<K, V> permits;
+  public @Nullable LoadPermits<K, V> permits;
 
   List<Permit> callerPermits = List.of();
 
@@ -94,7 +98,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
-  List<Permit> borrowablePermits() {
+  public List<Permit> borrowablePermits() {
     return permits == null ? callerPermits : permits.borrowablePermits();
   }
 
@@ -133,7 +137,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   /** Ends the run without a result, so that another caller or a retry can load the key. */
-  void cancel() {
+  public void cancel() {
     cancelled = true;
     failure = new CancellationException("all callers left before the load started");
     onEnd.accept(this);
@@ -199,7 +203,7 @@ final class LoadRun<K, V> implements LoadContext<K, V> {
         || (loader instanceof ClaimCall.GrantingLoader<?, ?> granting && !granting.blocking());
   }
 
-  StoreKey storeKey() {
+  public StoreKey storeKey() {
     return storeKey;
   }
 

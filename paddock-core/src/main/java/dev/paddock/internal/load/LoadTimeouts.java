@@ -4,6 +4,8 @@
  */
 package dev.paddock.internal.load;
 
+import dev.paddock.internal.load.call.Call;
+import dev.paddock.internal.load.call.FallbackHandler;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -7,6 +7,8 @@ package dev.paddock.internal.load;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.entry.MarkerSnapshot;
+import dev.paddock.internal.load.call.Call;
+import dev.paddock.internal.load.fill.ClearMarks;
 import dev.paddock.spi.AcquireReply.Reason;
 import dev.paddock.spi.FillRequest;
 import dev.paddock.spi.FillRequest.IfOutdated;

@@ -11,7 +11,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.engine.RefreshTable.KeyState;
 import dev.paddock.internal.adopt.engine.RefreshTable.KnownExpiry;
-import dev.paddock.internal.load.LoadTimeStats;
+import dev.paddock.internal.load.waiting.LoadTimeStats;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoredEntry;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.internal.adopt.engine.RefreshTable.KeyState;
 import dev.paddock.internal.adopt.engine.RefreshTable.KnownExpiry;
-import dev.paddock.internal.load.LoadTimeStats;
+import dev.paddock.internal.load.waiting.LoadTimeStats;
 
 /**
  * Detects a refresh that was so fast that it probably read its result from the cache. Storing that

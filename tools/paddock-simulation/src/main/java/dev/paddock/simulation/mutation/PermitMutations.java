@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Deliberate bugs in how calls wait for a load limit's permit, and when they give up. */
 final class PermitMutations {
-  private static final String WAIT_POLICY_FILE = ENGINE + "load/WaitPolicy.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "load/waiting/WaitPolicy.java";
   private static final String TIMEOUT_BALANCE_FILE = ENGINE + "limit/TimeoutTracker.java";
 
   private PermitMutations() {}
@@ -109,7 +109,7 @@ final class PermitMutations {
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
-            ENGINE + "load/FallbackHandler.java",
+            ENGINE + "load/call/FallbackHandler.java",
             "timeout.withExceptionForOthers(refusal)",
             "new Claim.Failure(timeout.blank(), null, null)"),
         of(

@@ -35,7 +35,7 @@ final class StalenessMutations {
         of(
             "clear-mark-ignored",
             "the first load after a clear or a listing is shared like any other",
-            ENGINE + "load/ClearMarks.java",
+            ENGINE + "load/fill/ClearMarks.java",
             "reply instanceof ReadReply.Found",
             "false"),
         of(
@@ -47,7 +47,7 @@ final class StalenessMutations {
         of(
             "evicting-caller-shares",
             "a thread that has just evicted a key takes another caller's load",
-            ENGINE + "load/Call.java",
+            ENGINE + "load/call/Call.java",
             "followsOwnEviction && !isConditionalPut()",
             "false"));
   }

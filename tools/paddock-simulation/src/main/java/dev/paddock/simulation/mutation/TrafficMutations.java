@@ -11,8 +11,9 @@ import java.util.List;
 
 /** Deliberate bugs in when callers wait for a load, share its outcome or run their own. */
 final class TrafficMutations {
-  private static final String WAIT_POLICY_FILE = ENGINE + "load/WaitPolicy.java";
-  private static final String RECENT_UNSTORED_FILE = ENGINE + "load/RecentUnstoredLoads.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "load/waiting/WaitPolicy.java";
+  private static final String RECENT_UNSTORED_FILE =
+      ENGINE + "load/waiting/RecentUnstoredLoads.java";
 
   private TrafficMutations() {}
 
@@ -56,7 +57,7 @@ final class TrafficMutations {
         of(
             "release-hides-ending",
             "other processes do not learn how a load has ended",
-            ENGINE + "load/FillWriter.java",
+            ENGINE + "load/fill/FillWriter.java",
             "ending.counterIncrement",
             "0"),
         of(
@@ -116,13 +117,13 @@ final class TrafficMutations {
         of(
             "overload-shares-object",
             "waiters get the exception object of the load that timed out",
-            ENGINE + "load/BlankFailure.java",
+            ENGINE + "load/waiting/BlankFailure.java",
             "return plan.factory.create();",
             "plan.factory.create(); return original;"),
         of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
-            ENGINE + "load/FailureClassifier.java",
+            ENGINE + "load/waiting/FailureClassifier.java",
             " && !denied",
             ""),
         of(
@@ -134,7 +135,7 @@ final class TrafficMutations {
         of(
             "hedge-stays-in-process",
             "a load that began in an outage is hedged without asking Redis",
-            ENGINE + "load/AttemptFlags.java",
+            ENGINE + "load/call/AttemptFlags.java",
             "localOnly = localOnly && !storeRecovered.getAsBoolean();",
             "",
             "skipStore = localOnly;",

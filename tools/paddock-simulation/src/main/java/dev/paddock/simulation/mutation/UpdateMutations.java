@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Deliberate bugs in how read-write transactions load. */
 final class UpdateMutations {
-  private static final String CALL_FILE = ENGINE + "load/Call.java";
+  private static final String CALL_FILE = ENGINE + "load/call/Call.java";
   private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
   private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "adopt/miss/UncommittedLoad.java";
 
