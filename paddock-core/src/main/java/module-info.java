@@ -39,6 +39,13 @@ module dev.paddock.core {
   exports dev.paddock.internal.outbox to
       dev.paddock.jdbc,
       dev.paddock.spring.boot;
+  exports dev.paddock.internal.protocol to
+      dev.paddock.jdbc,
+      dev.paddock.redis,
+      dev.paddock.redis.jedis,
+      dev.paddock.redis.lettuce,
+      dev.paddock.spring.boot,
+      dev.paddock.testkit;
 
   uses dev.paddock.spi.LeaseStoreProvider;
   uses dev.paddock.spi.StoreProvider;

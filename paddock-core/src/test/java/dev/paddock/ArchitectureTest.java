@@ -32,9 +32,10 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.cache.Engine;
 import dev.paddock.internal.lease.LossInterrupter;
-import dev.paddock.spi.ShortLock;
+import dev.paddock.spi.StoreFactory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -178,10 +179,13 @@ final class ArchitectureTest {
             .as("core depends on the JDK, JSpecify and Caffeine only, and logs by System.Logger"),
         "UsesALibrary"),
 
+    // This rule and the next exempt StoreFactory, which applications only pass on.
     SPI_KNOWS_NO_ENGINE(
         noClasses()
             .that()
             .resideInAPackage("dev.paddock..spi..")
+            .and()
+            .doNotBelongToAnyOf(StoreFactory.class)
             .should()
             .dependOnClassesThat()
             .resideInAPackage("dev.paddock.internal.."),
@@ -193,6 +197,8 @@ final class ArchitectureTest {
             .arePublic()
             .and()
             .resideOutsideOfPackage("dev.paddock.internal..")
+            .and()
+            .doNotBelongToAnyOf(StoreFactory.class)
             .should(showNothingOf("dev.paddock.internal")),
         "ExposesInternals");
 
@@ -323,7 +329,13 @@ final class ArchitectureTest {
         .layer("lease")
         .definedBy(base + ".lease")
         .layer("base")
-        .definedBy(base, base + ".async", base + ".adopt", base + ".loader", base + ".outbox")
+        .definedBy(
+            base,
+            base + ".async",
+            base + ".adopt",
+            base + ".loader",
+            base + ".outbox",
+            base + ".protocol")
         .whereLayer("cache")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("lease")
@@ -350,7 +362,7 @@ final class ArchitectureTest {
   void classesScannedByArchUnit_includeProductionClassesButNotTests() {
     assertThat(MAIN.contain(CacheBuilder.class)).isTrue();
     assertThat(MAIN.contain(SystemEnvironment.class)).isTrue();
-    assertThat(MAIN.contain(dev.paddock.spi.FillStore.class)).isTrue();
+    assertThat(MAIN.contain(dev.paddock.internal.protocol.FillStore.class)).isTrue();
     assertThat(MAIN.contain(ArchitectureTest.class)).isFalse();
   }
 

@@ -4,8 +4,8 @@
  */
 package dev.paddock.internal;
 
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

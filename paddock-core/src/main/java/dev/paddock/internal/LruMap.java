@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal;
 
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.Iterator;
 import java.util.LinkedHashMap;

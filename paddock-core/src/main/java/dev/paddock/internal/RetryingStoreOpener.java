@@ -9,8 +9,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;

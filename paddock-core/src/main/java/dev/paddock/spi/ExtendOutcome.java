@@ -4,7 +4,7 @@
  */
 package dev.paddock.spi;
 
-/** The result of renewing a fill lease with {@link FillStore#extend}. */
+/** The result of renewing a fill lease. */
 public enum ExtendOutcome {
   /** The lease now lasts at least the requested time from when the store renewed it. */
   EXTENDED,

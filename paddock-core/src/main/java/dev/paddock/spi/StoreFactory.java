@@ -4,7 +4,13 @@
  */
 package dev.paddock.spi;
 
-/** Opens the store for one {@link dev.paddock.Paddock}. */
+import dev.paddock.internal.protocol.FillStore;
+
+/**
+ * Opens the Redis of one {@link dev.paddock.Paddock}. Get a factory from a client module, as with
+ * {@code LettuceRedis.using(client)}, and pass it to the builder. Only Paddock implements and calls
+ * it.
+ */
 @FunctionalInterface
 public interface StoreFactory {
   /**
@@ -15,5 +21,6 @@ public interface StoreFactory {
    * @throws dev.paddock.StoreException if the store is unreachable, rejects the credentials or is
    *     not supported
    */
+  @SuppressWarnings("exports") // Applications only pass the factory on.
   FillStore open(Environment environment, StoreOptions options);
 }

@@ -4,8 +4,8 @@
  */
 package dev.paddock.jdbc;
 
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -12,10 +12,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
-import dev.paddock.spi.FillStore;
-import dev.paddock.spi.Generation;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;
@@ -99,7 +100,7 @@ final class H2OutboxTest extends OutboxContract {
   void invalidationsQueuedLocallyWhileRedisIsReadOnly_stayInTheOutboxBacklog() throws SQLException {
     Paddock writer = fleet.newProcess();
     Cache<String, String> posts = posts(writer).returnWhenQueued(true).build();
-    tx = start("shop", writer.invalidator(), null).on(connection);
+    tx = start("shop", Invalidators.of(writer), null).on(connection);
     redis.setReadOnly(true);
     tx.invalidate(posts, "a");
     tx.clear(posts);
@@ -157,7 +158,7 @@ final class H2OutboxTest extends OutboxContract {
     Invalidator blind =
         OneConnectionPool.replacing(
             Invalidator.class,
-            fleet.paddock().invalidator(),
+            Invalidators.of(fleet.paddock()),
             "recentGeneration",
             () -> completedFuture(Generation.UNKNOWN));
     outbox = start("shop", blind, null);
@@ -204,7 +205,7 @@ final class H2OutboxTest extends OutboxContract {
                         "generation",
                         () -> completedFuture(new Generation(server.get(), true))))
             .build();
-    Invalidator invalidator = proxied.invalidator();
+    Invalidator invalidator = Invalidators.of(proxied);
     Invalidation any = invalidator.ofKey(posts(proxied).build(), "a");
     List<Long> stamps = new ArrayList<>();
     for (long first : new long[] {1, 2, 1}) {
@@ -222,7 +223,7 @@ final class H2OutboxTest extends OutboxContract {
     outbox.close();
     AtomicInteger handled = new AtomicInteger();
     tx =
-        start("shop", fleet.paddock().invalidator(), (name, bytes) -> handled.incrementAndGet())
+        start("shop", Invalidators.of(fleet.paddock()), (name, bytes) -> handled.incrementAndGet())
             .on(connection);
     for (int i = 0; i < 2 * OutboxStore.BATCH_SIZE; i++) {
       tx.custom(cache, "sample", Integer.toString(i).getBytes(UTF_8));

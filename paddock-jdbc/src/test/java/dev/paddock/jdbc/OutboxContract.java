@@ -11,8 +11,9 @@ import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.Invalidator;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.VirtualEnvironment;
@@ -68,7 +69,7 @@ abstract class OutboxContract {
     pooled = connect();
     pool = new OneConnectionPool(pooled);
     Outbox.createTable(pool.dataSource(), table);
-    outbox = start("shop", fleet.paddock().invalidator(), null);
+    outbox = start("shop", Invalidators.of(fleet.paddock()), null);
     tx = outbox.on(connection);
   }
 
@@ -122,7 +123,7 @@ abstract class OutboxContract {
   /** Stops the writer's relay, and starts one in a process that has built no cache. */
   Outbox survivor() throws SQLException {
     outbox.close();
-    return start("shop", fleet.newProcess().invalidator(), null);
+    return start("shop", Invalidators.of(fleet.newProcess()), null);
   }
 
   <T> T await(CompletionStage<T> stage) {
@@ -300,7 +301,7 @@ abstract class OutboxContract {
   @Test
   void sharedTable_outboxWithAnotherNameIgnoresTheRows() throws SQLException {
     outbox.close();
-    Outbox other = start("SHOP", fleet.newProcess().invalidator(), null);
+    Outbox other = start("SHOP", Invalidators.of(fleet.newProcess()), null);
     tx.invalidate(cache, "a");
     connection.commit();
     pass(3);
@@ -362,7 +363,7 @@ abstract class OutboxContract {
         start(
             "shop",
             OneConnectionPool.replacing(
-                Invalidator.class, fleet.paddock().invalidator(), "environment", () -> slowed),
+                Invalidator.class, Invalidators.of(fleet.paddock()), "environment", () -> slowed),
             null,
             store ->
                 OneConnectionPool.replacing(
@@ -407,7 +408,7 @@ abstract class OutboxContract {
     assertThat(commit()).isFalse();
     outbox.close();
     List<byte[]> handled = new ArrayList<>();
-    start("shop", fleet.newProcess().invalidator(), (name, bytes) -> handled.add(bytes));
+    start("shop", Invalidators.of(fleet.newProcess()), (name, bytes) -> handled.add(bytes));
     pass(3);
     assertThat(handled).containsExactly(payload);
 

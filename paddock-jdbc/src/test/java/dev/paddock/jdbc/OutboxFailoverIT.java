@@ -10,8 +10,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.Connection;
@@ -91,7 +92,7 @@ final class OutboxFailoverIT {
     String[] acl = {"--user", "app", "on", "nopass", "~*", "&*", "+@all", "-info"};
     try (RedisServerProcess redis = RedisServerProcess.start(acl);
         Paddock paddock = connect(redis.uri().replace("//", "//app:any@"))) {
-      Invalidator invalidator = paddock.invalidator();
+      Invalidator invalidator = Invalidators.of(paddock);
       Invalidation any = invalidator.ofKey(OutboxContract.posts(paddock).build(), "a");
       Function<Boolean, Long> generation =
           allShards -> invalidator.generation(any, allShards).toCompletableFuture().join().id();

@@ -6,6 +6,7 @@ package dev.paddock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
@@ -109,7 +110,7 @@ final class PgBouncerFencedWritesIT {
         pool =
             new OneConnectionPool(
                 OneConnectionPool.observed(relay, () -> states.add(sessionState(application))));
-        outbox = start("shop", fleet.paddock().invalidator(), null);
+        outbox = start("shop", Invalidators.of(fleet.paddock()), null);
         pass(2);
         outbox.close();
         assertThat(states).isNotEmpty().containsOnly(before);

@@ -8,8 +8,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
 import java.nio.ByteBuffer;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Protects values that an application already keeps in Redis, without changing their keys, bytes or
  * TTLs. Only lease records are added, which a fill may turn into a {@linkplain
- * dev.paddock.spi.FillRequest.Receipt receipt}. Meant for framework integrations.
+ * dev.paddock.internal.protocol.FillRequest.Receipt receipt}. Meant for framework integrations.
  *
  * <p>In a cache of adopted values, the key format's output is the full Redis key; the cache's name
  * and prefix are not part of it. The codec must wrap values with {@link #payload} and unwrap them

@@ -6,8 +6,8 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.spi.BarrierRequest;
-import dev.paddock.spi.ChangeListener;
+import dev.paddock.internal.protocol.BarrierRequest;
+import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;

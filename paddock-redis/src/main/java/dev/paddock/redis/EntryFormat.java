@@ -6,8 +6,8 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.spi.ReadReply;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -8,8 +8,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.protocol.KeyPage;
 import dev.paddock.redis.internal.KeyScanner;
-import dev.paddock.spi.KeyPage;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.HashSet;

@@ -6,9 +6,9 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spi.ShortLock;
 import java.util.HexFormat;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;

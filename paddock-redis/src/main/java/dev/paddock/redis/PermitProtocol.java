@@ -7,9 +7,9 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.spi.PermitListener;
-import dev.paddock.spi.PermitReply;
-import dev.paddock.spi.PermitRequest;
+import dev.paddock.internal.protocol.PermitListener;
+import dev.paddock.internal.protocol.PermitReply;
+import dev.paddock.internal.protocol.PermitRequest;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -6,8 +6,8 @@ package dev.paddock.redis;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.paddock.spi.BarrierRequest;
-import dev.paddock.spi.MarkerStore;
+import dev.paddock.internal.protocol.BarrierRequest;
+import dev.paddock.internal.protocol.MarkerStore;
 import dev.paddock.spi.StoreKey;
 import java.util.HashSet;
 import java.util.HexFormat;

@@ -7,7 +7,7 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.spi.Generation;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -7,9 +7,9 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.spi.ReadReply;
+import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.spi.StoredEntry;
 import java.util.Arrays;
 import java.util.Locale;
 

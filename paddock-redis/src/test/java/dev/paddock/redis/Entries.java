@@ -7,8 +7,8 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.spi.ReadReply;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.util.Arrays;
 import java.util.Random;
 

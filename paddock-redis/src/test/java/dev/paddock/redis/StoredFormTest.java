@@ -7,10 +7,10 @@ package dev.paddock.redis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.redis.StoredForm.Role;
 import dev.paddock.redis.StoredForm.StoredKey;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

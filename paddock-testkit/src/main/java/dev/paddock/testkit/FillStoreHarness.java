@@ -4,8 +4,8 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;

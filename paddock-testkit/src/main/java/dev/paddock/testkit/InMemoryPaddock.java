@@ -7,9 +7,9 @@ package dev.paddock.testkit;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Paddock;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;

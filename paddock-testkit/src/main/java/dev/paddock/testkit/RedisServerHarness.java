@@ -7,8 +7,8 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;

@@ -6,9 +6,9 @@ package dev.paddock.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.spi.AcquireReply;
-import dev.paddock.spi.AcquireRequest;
-import dev.paddock.spi.FillStore;
+import dev.paddock.internal.protocol.AcquireReply;
+import dev.paddock.internal.protocol.AcquireRequest;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

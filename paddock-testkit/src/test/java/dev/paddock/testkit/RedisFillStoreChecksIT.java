@@ -8,10 +8,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.internal.protocol.BarrierRequest;
+import dev.paddock.internal.protocol.ChangeListener;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisFillStore;
-import dev.paddock.spi.BarrierRequest;
-import dev.paddock.spi.ChangeListener;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.adopt;
 
-import dev.paddock.spi.AcquireReply;
+import dev.paddock.internal.protocol.AcquireReply;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.adopt;
 
-import dev.paddock.WaitObserver;
+import dev.paddock.internal.loader.WaitObserver;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

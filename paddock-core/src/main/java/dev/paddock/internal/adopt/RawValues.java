@@ -10,7 +10,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.Codec;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.KeyFormat;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

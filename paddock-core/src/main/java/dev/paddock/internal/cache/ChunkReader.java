@@ -4,8 +4,8 @@
  */
 package dev.paddock.internal.cache;
 
+import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.store.StoreGateway;
-import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import java.util.List;
 import java.util.Map;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.internal.cache;
 
+import dev.paddock.internal.async.ShortLock;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.Generation;
-import dev.paddock.spi.ShortLock;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;

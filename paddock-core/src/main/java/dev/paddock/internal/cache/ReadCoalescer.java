@@ -6,8 +6,8 @@ package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.load.call.Call;
+import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.store.StoreGateway;
-import dev.paddock.spi.ReadReply;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,10 +6,10 @@ package dev.paddock.internal.entry;
 
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.spi.ChangeLogRequest;
+import dev.paddock.internal.protocol.ChangeLogRequest;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.internal.entry;
 
+import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.RejectedExecutionException;

@@ -7,7 +7,7 @@ package dev.paddock.internal.entry;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -7,9 +7,9 @@ package dev.paddock.internal.entry;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.async.ShortLock;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
-import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

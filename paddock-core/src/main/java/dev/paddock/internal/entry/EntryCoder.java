@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CodecException;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.io.ByteArrayOutputStream;
 import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;

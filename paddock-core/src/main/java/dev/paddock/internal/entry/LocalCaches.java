@@ -5,11 +5,11 @@
 package dev.paddock.internal.entry;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.internal.async.ShortLock;
+import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.spi.ChangeListener;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;

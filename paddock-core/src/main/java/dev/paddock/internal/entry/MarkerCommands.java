@@ -8,11 +8,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
+import dev.paddock.internal.protocol.BarrierRequest;
+import dev.paddock.internal.protocol.MarkerStore;
+import dev.paddock.internal.protocol.MarkerStore.Marker;
+import dev.paddock.internal.protocol.MarkerStore.TagLog;
 import dev.paddock.internal.store.StoreGateway;
-import dev.paddock.spi.BarrierRequest;
-import dev.paddock.spi.MarkerStore;
-import dev.paddock.spi.MarkerStore.Marker;
-import dev.paddock.spi.MarkerStore.TagLog;
 import dev.paddock.spi.StoreKey;
 import java.util.Collection;
 import java.util.Map;

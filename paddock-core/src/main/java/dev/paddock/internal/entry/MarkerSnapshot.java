@@ -7,10 +7,10 @@ package dev.paddock.internal.entry;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.entry.MarkerCommands.Reply;
+import dev.paddock.internal.protocol.MarkerStore.Marker;
+import dev.paddock.internal.protocol.MarkerStore.TagLog;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.MarkerStore.Marker;
-import dev.paddock.spi.MarkerStore.TagLog;
-import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

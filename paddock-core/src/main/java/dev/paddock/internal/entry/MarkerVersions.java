@@ -4,17 +4,17 @@
  */
 package dev.paddock.internal.entry;
 
-import static dev.paddock.spi.MarkerStore.NO_VERSION;
+import static dev.paddock.internal.protocol.MarkerStore.NO_VERSION;
 import static java.util.Objects.requireNonNull;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.entry.BarrierCache.Verdict;
+import dev.paddock.internal.protocol.MarkerStore.Marker;
+import dev.paddock.internal.protocol.MarkerStore.TagLog;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.MarkerStore.Marker;
-import dev.paddock.spi.MarkerStore.TagLog;
-import dev.paddock.spi.StoredEntry;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.internal.limit;
 
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.store.EngineContext;
-import dev.paddock.spi.ShortLock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.limit;
 
-import dev.paddock.spi.PermitReply;
+import dev.paddock.internal.protocol.PermitReply;
 import java.util.concurrent.TimeUnit;
 
 /**

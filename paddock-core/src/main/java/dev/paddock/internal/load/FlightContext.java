@@ -5,8 +5,8 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.internal.SerialExecutor;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.spi.StoredEntry;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,10 +9,10 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.entry.MarkerSnapshot;
 import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.load.fill.ClearMarks;
-import dev.paddock.spi.AcquireReply.Reason;
-import dev.paddock.spi.FillRequest;
-import dev.paddock.spi.FillRequest.IfOutdated;
-import dev.paddock.spi.FillRequest.RecentClear;
+import dev.paddock.internal.protocol.AcquireReply.Reason;
+import dev.paddock.internal.protocol.FillRequest;
+import dev.paddock.internal.protocol.FillRequest.IfOutdated;
+import dev.paddock.internal.protocol.FillRequest.RecentClear;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

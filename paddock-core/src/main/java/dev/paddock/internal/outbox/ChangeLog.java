@@ -5,7 +5,6 @@
 package dev.paddock.internal.outbox;
 
 import dev.paddock.Paddock;
-import dev.paddock.spi.Invalidation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -41,7 +40,7 @@ public interface ChangeLog {
    * @param isRefusal whether a failure means that this client may not use the log
    */
   static ChangeLog open(Paddock paddock, boolean hiddenShards, Predicate<Throwable> isRefusal) {
-    return ((Provider) paddock.invalidator()).openChangeLog(hiddenShards, isRefusal);
+    return ((Provider) Invalidators.of(paddock)).openChangeLog(hiddenShards, isRefusal);
   }
 
   static ChangeLog open(Paddock paddock) {

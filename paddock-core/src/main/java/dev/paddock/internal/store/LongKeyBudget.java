@@ -5,7 +5,7 @@
 package dev.paddock.internal.store;
 
 import dev.paddock.internal.LongKeys;
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.function.Predicate;

@@ -4,10 +4,10 @@
  */
 package dev.paddock.jdbc.internal;
 
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.jdbc.Outbox;
-import dev.paddock.spi.Generation;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -7,6 +7,7 @@ package dev.paddock.redis.jedis;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisFillStore;
 import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.redis.RedisReplyException;
@@ -16,7 +17,6 @@ import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;

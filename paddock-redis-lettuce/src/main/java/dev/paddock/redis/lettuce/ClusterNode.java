@@ -5,12 +5,12 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.api.StatefulRedisConnection;

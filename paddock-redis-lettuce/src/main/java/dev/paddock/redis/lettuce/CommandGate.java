@@ -6,10 +6,10 @@ package dev.paddock.redis.lettuce;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreFailures;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SilenceTracker;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.ShortLock;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.protocol.CommandType;

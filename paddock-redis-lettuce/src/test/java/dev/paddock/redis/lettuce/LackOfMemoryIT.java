@@ -6,8 +6,8 @@ package dev.paddock.redis.lettuce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.spi.FillStore;
-import dev.paddock.spi.ReadReply;
+import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RealTimeEnvironment;

@@ -4,8 +4,8 @@
  */
 package dev.paddock.redis.lettuce;
 
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.testkit.FillStoreHarness;
 import dev.paddock.testkit.FillStoreTck;
 import dev.paddock.testkit.RedisConsole;

@@ -16,9 +16,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.Redactor;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.FaultProxy;

@@ -5,9 +5,9 @@
 package dev.paddock.redis.internal;
 
 import dev.paddock.internal.async.Backoff;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.spi.ShortLock;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.spi.Invalidation;
+import dev.paddock.internal.outbox.Invalidation;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;

@@ -13,7 +13,7 @@ import dev.paddock.LoadLimitState;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.spi.FillStore;
+import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RequestFate;
 import java.lang.reflect.InvocationHandler;

@@ -10,8 +10,9 @@ import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.spi.FillStore;
-import dev.paddock.spi.ReadReply;
+import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RequestFate;
 import java.lang.reflect.Proxy;
@@ -171,8 +172,8 @@ final class LostMarkersTest {
     nodes.add(relay);
     a.get("k");
     fleet.advance(Duration.ofMillis(20));
-    var invalidation = a.paddock.invalidator().ofTag(a.cache, "red");
-    fleet.env.await(relay.paddock.invalidator().send(invalidation), SECOND);
+    var invalidation = Invalidators.of(a.paddock).ofTag(a.cache, "red");
+    fleet.env.await(Invalidators.of(relay.paddock).send(invalidation), SECOND);
     lose(TAG);
     fleet.advance(SECOND);
 

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.outbox.Invalidators;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -97,7 +98,7 @@ final class RepeatedEvictionsTest {
   }
 
   private void shutDownWithin(Duration limit) {
-    fleet.env.await(node.node.paddock.invalidator().flush(), limit);
+    fleet.env.await(Invalidators.of(node.node.paddock).flush(), limit);
     assertThat(node.writes.isIdle()).isTrue();
   }
 

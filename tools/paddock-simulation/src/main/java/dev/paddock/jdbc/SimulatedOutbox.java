@@ -5,8 +5,9 @@
 package dev.paddock.jdbc;
 
 import dev.paddock.Paddock;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.jdbc.internal.DeliveryRoute;
-import dev.paddock.spi.Invalidation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +30,12 @@ public final class SimulatedOutbox {
     this.table = table;
     relay =
         new OutboxRelay(
-            "simulation", table, paddock.invalidator(), route, retention, Duration.ofMillis(500));
+            "simulation",
+            table,
+            Invalidators.of(paddock),
+            route,
+            retention,
+            Duration.ofMillis(500));
   }
 
   public void start() throws SQLException {

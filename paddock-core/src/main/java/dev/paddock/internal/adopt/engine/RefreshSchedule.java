@@ -12,8 +12,8 @@ import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.engine.RefreshTable.KeyState;
 import dev.paddock.internal.adopt.engine.RefreshTable.KnownExpiry;
 import dev.paddock.internal.load.waiting.LoadTimeStats;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.StoredEntry;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 

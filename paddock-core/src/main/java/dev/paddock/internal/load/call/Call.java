@@ -18,10 +18,10 @@ import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.waiting.WaitHistory;
 import dev.paddock.internal.loader.ConditionalPut;
 import dev.paddock.internal.loader.ThreadBoundLoader;
+import dev.paddock.internal.protocol.AcquireReply;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.internal.store.CacheEvents;
-import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.spi.StoredEntry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -13,7 +13,7 @@ import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.waiting.BlankFailure;
 import dev.paddock.internal.load.waiting.WaitPolicy;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.load.call;
 
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.StoredEntry;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

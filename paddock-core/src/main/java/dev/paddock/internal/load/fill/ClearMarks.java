@@ -6,7 +6,7 @@ package dev.paddock.internal.load.fill;
 
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.spi.ReadReply;
+import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.Map;

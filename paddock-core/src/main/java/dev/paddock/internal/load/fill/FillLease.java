@@ -6,11 +6,11 @@ package dev.paddock.internal.load.fill;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.EventDispatcher;
+import dev.paddock.internal.async.ShortLock;
+import dev.paddock.internal.protocol.AcquireReply;
 import dev.paddock.internal.store.StoreGateway;
-import dev.paddock.spi.AcquireReply;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
-import dev.paddock.spi.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,7 @@ package dev.paddock.internal.load.fill;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.spi.AcquireReply.Reason;
+import dev.paddock.internal.protocol.AcquireReply.Reason;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.load.waiting;
 
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import java.util.Arrays;
 
 /** The durations of the most recent loads of one method or cache. Thread-safe. */

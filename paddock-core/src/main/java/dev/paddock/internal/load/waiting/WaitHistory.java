@@ -5,7 +5,7 @@
 package dev.paddock.internal.load.waiting;
 
 import dev.paddock.internal.load.call.Call;
-import dev.paddock.spi.StoredEntry;
+import dev.paddock.internal.protocol.StoredEntry;
 
 /**
  * The loads that a {@link Call} has waited for, from which the {@link WaitPolicy} decides whether

@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce.internal;
 
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import reactor.blockhound.BlockHound;
 import reactor.blockhound.integration.BlockHoundIntegration;
 

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
-import dev.paddock.spi.ShortLock;
+import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.Instance;
 import io.netty.util.concurrent.DefaultThreadFactory;

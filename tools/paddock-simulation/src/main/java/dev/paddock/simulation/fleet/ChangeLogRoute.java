@@ -7,11 +7,12 @@ package dev.paddock.simulation.fleet;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.outbox.ChangeLog;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.World;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -81,7 +82,7 @@ final class ChangeLogRoute implements DeliveryRoute {
 
   @Override
   public Invalidator invalidator() {
-    return pod.paddock().invalidator();
+    return Invalidators.of(pod.paddock());
   }
 
   @Override

@@ -7,6 +7,9 @@ package dev.paddock.simulation.fleet;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Paddock;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.jdbc.SimulatedOutbox;
 import dev.paddock.jdbc.SimulatedOutboxTable;
 import dev.paddock.jdbc.internal.DeliveryRoute;
@@ -15,8 +18,6 @@ import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.plan.Step;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.Machine;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -111,7 +112,7 @@ public class OutboxWorld extends FleetWorld {
 
   private void update(Pod pod, Step step) {
     Source.Change change = source.changeOf(step);
-    Invalidator invalidator = pod.paddock().invalidator();
+    Invalidator invalidator = Invalidators.of(pod.paddock());
     List<Invalidation> invalidations =
         switch (change.kind()) {
           case CLEAR -> List.of(invalidator.ofAll(pod.cache()));

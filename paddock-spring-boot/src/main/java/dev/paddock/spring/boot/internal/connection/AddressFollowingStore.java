@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.connection;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.spi.FillStore;
-import dev.paddock.spi.MarkerStore;
+import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.protocol.MarkerStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;

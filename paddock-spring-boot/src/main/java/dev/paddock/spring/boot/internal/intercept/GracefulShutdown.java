@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.intercept;
 
 import dev.paddock.Paddock;
 import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
@@ -147,6 +148,6 @@ public final class GracefulShutdown implements SmartLifecycle {
   }
 
   private static CompletableFuture<@Nullable Object> flushQueuedWrites(Paddock engine) {
-    return engine.invalidator().flush().toCompletableFuture().thenApply(ended -> null);
+    return Invalidators.of(engine).flush().toCompletableFuture().thenApply(ended -> null);
   }
 }

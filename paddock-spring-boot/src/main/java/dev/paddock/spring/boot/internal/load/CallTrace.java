@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.load;
 
-import dev.paddock.WaitObserver;
+import dev.paddock.internal.loader.WaitObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -6,8 +6,8 @@ package dev.paddock.spring.boot.internal.load;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.WaitObserver;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.loader.WaitObserver;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import io.micrometer.tracing.Span;

@@ -12,8 +12,9 @@ import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryTraits;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
@@ -51,7 +52,7 @@ final class ChangeLogClient {
   private final @Nullable Deleter adoptedDeleter;
 
   ChangeLogClient(Paddock paddock, @Nullable KeyDeleter adoptedDeleter) {
-    this.invalidator = paddock.invalidator();
+    this.invalidator = Invalidators.of(paddock);
     this.mayBeCluster =
         adoptedDeleter != null && FactoryTraits.mayBeCluster(adoptedDeleter.route.factory());
     this.changeLog = ChangeLog.open(paddock, mayBeCluster, RedisError::isEvalRefused);

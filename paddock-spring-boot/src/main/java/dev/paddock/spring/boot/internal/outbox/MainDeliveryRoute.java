@@ -6,10 +6,10 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import static java.util.Objects.requireNonNullElse;
 
+import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.jdbc.internal.DeliveryRoute;
-import dev.paddock.spi.Generation;
-import dev.paddock.spi.Invalidation;
-import dev.paddock.spi.Invalidator;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.util.concurrent.CompletableFuture;

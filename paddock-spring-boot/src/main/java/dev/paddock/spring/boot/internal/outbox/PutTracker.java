@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.outbox;
 
 import dev.paddock.internal.Sha256;
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.spi.Invalidation;
+import dev.paddock.internal.outbox.Invalidation;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import java.util.ArrayList;

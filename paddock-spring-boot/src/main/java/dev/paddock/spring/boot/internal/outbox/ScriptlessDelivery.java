@@ -12,7 +12,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.spi.Generation;
+import dev.paddock.internal.protocol.Generation;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
 
 /** Receives notifications about a load limit, on any thread. Must not block or throw. */
 @FunctionalInterface

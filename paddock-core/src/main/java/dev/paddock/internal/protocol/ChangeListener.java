@@ -2,7 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
+
+import dev.paddock.spi.StoreKey;
 
 /**
  * Receives notifications about changes that any process makes to a cache's keys. It is called on

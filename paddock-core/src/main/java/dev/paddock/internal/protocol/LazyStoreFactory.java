@@ -2,10 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.adopt;
+package dev.paddock.internal.protocol;
 
 import dev.paddock.spi.Environment;
-import dev.paddock.spi.FillStore;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
 import java.util.concurrent.CompletableFuture;

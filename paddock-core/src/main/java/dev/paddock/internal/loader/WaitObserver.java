@@ -2,9 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock;
+package dev.paddock.internal.loader;
 
+import dev.paddock.CacheEvent;
 import dev.paddock.CacheEvent.WaitEnd;
+import dev.paddock.Loader;
+import dev.paddock.PaddockListener;
 import java.util.function.Consumer;
 
 /**

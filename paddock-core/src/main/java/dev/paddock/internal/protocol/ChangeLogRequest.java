@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
 
 /**
  * Records or queries the time of an invalidation; see {@link FillStore#changeLog}.

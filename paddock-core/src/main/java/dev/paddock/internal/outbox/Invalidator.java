@@ -2,24 +2,15 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.outbox;
 
 import dev.paddock.Cache;
+import dev.paddock.internal.protocol.Generation;
+import dev.paddock.spi.Environment;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Creates invalidations that can be saved and sent later, for integrations such as a transactional
- * outbox. Get one from {@link dev.paddock.Paddock#invalidator()}. Applications should not implement
- * this interface.
- *
- * <pre>{@code
- * Invalidator invalidator = paddock.invalidator();
- * Invalidation invalidation = invalidator.ofKey(titles, 42L);
- * table.insert(invalidation); // in the transaction that changes the title
- *
- * // after the commit, in any process that uses the same store
- * invalidator.send(invalidation).thenRunAsync(() -> table.delete(invalidation), executor);
- * }</pre>
+ * Creates invalidations that the outbox can save and send later. {@link Invalidators} supplies one.
  *
  * <p><b>Errors.</b> {@link #ofKey}, {@link #ofTag} and {@link #ofAll} check their arguments like
  * the corresponding methods of {@link Cache}. They throw {@link IllegalArgumentException} if the

@@ -2,10 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.spi.StoreKey;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -2,16 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.async;
 
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A lock that is held only to update state in memory, never during I/O or user code, so an event
  * loop may take it. It is a class of its own so that BlockHound can tell it from other locks.
- *
- * <p>It is meant for backends whose code runs on an event loop. Applications do not need it, and it
- * is not a distributed lock: for that, see {@link dev.paddock.LeaseLock}.
  */
 public final class ShortLock {
   private final ReentrantLock lock = new ReentrantLock();

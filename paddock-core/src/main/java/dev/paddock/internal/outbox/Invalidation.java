@@ -2,8 +2,9 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.outbox;
 
+import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 
 /**

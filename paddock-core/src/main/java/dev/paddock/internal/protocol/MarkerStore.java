@@ -2,10 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.spi.StoreKey;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32;

@@ -2,9 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spi;
+package dev.paddock.internal.protocol;
 
 import static java.util.Objects.requireNonNull;
+
+import dev.paddock.spi.StoreKey;
 
 /**
  * A request to store a loaded value and release its lease. The store rejects the value if a put, an
