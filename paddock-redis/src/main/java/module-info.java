@@ -10,4 +10,9 @@ module dev.paddock.redis {
       dev.paddock.redis.lettuce,
       dev.paddock.spring.boot,
       dev.paddock.testkit;
+  exports dev.paddock.redis.internal.store to
+      dev.paddock.redis.jedis,
+      dev.paddock.redis.lettuce,
+      dev.paddock.spring.boot,
+      dev.paddock.testkit;
 }

@@ -11,6 +11,10 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.FenceOutcome;
 import dev.paddock.Lease;
+import dev.paddock.redis.internal.store.Digits;
+import dev.paddock.redis.internal.store.ScriptArguments;
+import dev.paddock.redis.internal.store.ScriptText;
+import dev.paddock.redis.internal.store.SlotTags;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

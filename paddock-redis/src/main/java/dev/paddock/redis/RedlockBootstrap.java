@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis;
 
-/** The reason for {@linkplain RedlockLeaseStore#bootstrap bootstrapping} Redlock's servers. */
+/** The reason for bootstrapping Redlock's servers. */
 public enum RedlockBootstrap {
   /**
    * None of the servers has ever granted a Redlock lease, so there is nothing to wait for.

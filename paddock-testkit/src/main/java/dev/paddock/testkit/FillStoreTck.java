@@ -27,7 +27,7 @@ import dev.paddock.internal.protocol.MarkerStore;
 import dev.paddock.internal.protocol.PutOutcome;
 import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.protocol.StoredEntry;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;

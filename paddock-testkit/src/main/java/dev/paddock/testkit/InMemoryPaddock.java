@@ -8,7 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Paddock;
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;

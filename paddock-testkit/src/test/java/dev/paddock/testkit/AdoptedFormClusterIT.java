@@ -4,7 +4,7 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

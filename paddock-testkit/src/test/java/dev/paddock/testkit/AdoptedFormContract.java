@@ -25,7 +25,7 @@ import dev.paddock.internal.protocol.FillRequest.RecentClear;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.protocol.StoredEntry;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;

@@ -7,7 +7,7 @@ package dev.paddock.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.protocol.AcquireReply.Status;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

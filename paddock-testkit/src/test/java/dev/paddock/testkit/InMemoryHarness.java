@@ -5,7 +5,7 @@
 package dev.paddock.testkit;
 
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.internal.protocol.BarrierRequest;
 import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreKey;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;

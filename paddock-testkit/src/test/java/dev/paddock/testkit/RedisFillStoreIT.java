@@ -4,7 +4,7 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;

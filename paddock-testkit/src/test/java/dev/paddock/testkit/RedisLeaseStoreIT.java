@@ -4,7 +4,7 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;

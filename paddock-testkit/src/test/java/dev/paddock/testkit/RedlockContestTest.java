@@ -12,7 +12,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedlockBootstrap;
-import dev.paddock.redis.RedlockLeaseStore;
+import dev.paddock.redis.internal.store.RedlockLeaseStore;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,8 +5,8 @@
 package dev.paddock.testkit;
 
 import dev.paddock.redis.RedlockBootstrap;
-import dev.paddock.redis.RedlockLeaseStore;
-import dev.paddock.redis.RedlockNode;
+import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.internal.store.RedlockNode;
 import dev.paddock.spi.StoreOptions;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ package dev.paddock.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.LeaseInspection;
-import dev.paddock.redis.RedisLeaseStore;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.LeaseReply;
 import dev.paddock.spi.LeaseReply.Status;
 import dev.paddock.spi.LeaseRequest;

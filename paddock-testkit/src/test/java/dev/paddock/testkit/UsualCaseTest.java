@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.redis.RedisReplyException;
-import dev.paddock.redis.ScriptCatalog;
+import dev.paddock.redis.internal.store.ScriptCatalog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -14,7 +14,7 @@ import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.AddressOptions;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
-import dev.paddock.redis.StoredForm.FillLease;
+import dev.paddock.redis.internal.store.StoredForm.FillLease;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

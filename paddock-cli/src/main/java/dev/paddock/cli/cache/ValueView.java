@@ -9,7 +9,7 @@ import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.protocol.StoredEntry;
-import dev.paddock.redis.StoredForm.FillLease;
+import dev.paddock.redis.internal.store.StoredForm.FillLease;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

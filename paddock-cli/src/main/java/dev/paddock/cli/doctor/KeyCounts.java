@@ -4,7 +4,7 @@
  */
 package dev.paddock.cli.doctor;
 
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import java.util.List;
 import java.util.Map;
 

@@ -5,9 +5,9 @@
 package dev.paddock.cli.doctor;
 
 import dev.paddock.cli.tool.Terminal;
-import dev.paddock.redis.StoredForm;
-import dev.paddock.redis.StoredForm.Role;
-import dev.paddock.redis.StoredForm.StoredKey;
+import dev.paddock.redis.internal.store.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm.Role;
+import dev.paddock.redis.internal.store.StoredForm.StoredKey;
 import dev.paddock.spi.StoreKey;
 import io.lettuce.core.KeyScanCursor;
 import io.lettuce.core.RedisFuture;

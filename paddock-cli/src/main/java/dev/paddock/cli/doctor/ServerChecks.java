@@ -7,7 +7,7 @@ package dev.paddock.cli.doctor;
 import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.common.Quoting;
 import dev.paddock.cli.doctor.ServerInfo.Replica;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -11,7 +11,7 @@ import dev.paddock.LeaseInspection.Verdict;
 import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Terminal;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

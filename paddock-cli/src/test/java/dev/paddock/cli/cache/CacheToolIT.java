@@ -14,7 +14,7 @@ import dev.paddock.Paddock;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Ran;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;

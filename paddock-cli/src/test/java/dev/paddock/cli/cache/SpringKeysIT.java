@@ -12,7 +12,7 @@ import dev.paddock.Codecs;
 import dev.paddock.Paddock;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Ran;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.cli.tool.Ran;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;

@@ -19,7 +19,7 @@ import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.ExitCodes;
 import dev.paddock.cli.tool.Ran;
 import dev.paddock.redis.RedlockBootstrap;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisClusterProcess;

@@ -8,14 +8,14 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
-import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.ServerCheck;
 import dev.paddock.redis.internal.StoreOpener;
+import dev.paddock.redis.internal.store.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;

@@ -6,8 +6,8 @@ package dev.paddock.redis.lettuce;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.redis.RedlockLeaseStore;
 import dev.paddock.redis.internal.RedisUriText;
+import dev.paddock.redis.internal.store.RedlockLeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.ClientOptions;
@@ -216,7 +216,7 @@ public final class LettuceRedis {
   /**
    * Connects a lock whose leases are granted and extended only once replicas have acknowledged
    * them. Waiting for the replicas adds up to half a command timeout to each attempt. See {@link
-   * dev.paddock.redis.RedisLeaseStore} for the guarantees.
+   * dev.paddock.redis.internal.store.RedisLeaseStore} for the guarantees.
    *
    * @param uri as for {@link #connect(String)}; a cluster is not supported
    * @param replicas how many replicas have to acknowledge; at least 1

@@ -8,8 +8,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.redis.RedlockBootstrap;
-import dev.paddock.redis.RedlockLeaseStore;
-import dev.paddock.redis.RedlockNode;
+import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.internal.store.RedlockNode;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -26,7 +26,21 @@ import java.util.stream.Collectors;
 
 /**
  * A lock store on a majority of independent Redis servers (Redlock). Create it with {@link
- * LettuceRedis#redlock(String)}. See {@link RedlockLeaseStore} for its guarantees and requirements.
+ * LettuceRedis#redlock(String)}.
+ *
+ * <p>Locks keep working if a minority of the servers fail or lose their data. A restarted server
+ * does not vote until the longest lease has passed and its token counters have been repaired.
+ *
+ * <p>The tokens of a lock are distinct. If one lease was granted before another was requested, it
+ * has the smaller token. This does not depend on clocks.
+ *
+ * <p>Mutual exclusion needs clocks that run at about the same rate. A clock that jumps forward can
+ * admit a second holder, so the protected resource should check tokens.
+ *
+ * <p>The servers must be independent primaries without failover replicas, and their {@code
+ * maxmemory-policy} must be {@code noeviction}. All clients must use the same server names. No
+ * lease is granted until you {@link #bootstrap bootstrap} the servers, which is necessary again if
+ * a majority loses its data.
  *
  * <p>A lock uses one Lettuce client, with one connection for commands to each server, and one for
  * pub/sub once a caller waits. Opening the store needs a majority of the servers. The others are

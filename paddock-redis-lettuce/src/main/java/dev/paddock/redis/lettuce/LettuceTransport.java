@@ -5,12 +5,12 @@
 package dev.paddock.redis.lettuce;
 
 import dev.paddock.redis.RedisTransport;
-import dev.paddock.redis.ReplicaAcks;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SubscriptionLog;
 import dev.paddock.redis.internal.Subscriptions;
+import dev.paddock.redis.internal.store.ReplicaAcks;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreOptions;

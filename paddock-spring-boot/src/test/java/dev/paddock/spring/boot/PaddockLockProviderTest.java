@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseLock;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RequestFate;

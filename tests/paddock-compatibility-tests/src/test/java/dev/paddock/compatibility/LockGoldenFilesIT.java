@@ -8,7 +8,7 @@ import static dev.paddock.compatibility.Format.VALUES_AND_LOCKS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.jdbc.FenceTable;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.testkit.RedisConsole;
 import java.nio.file.Files;
 import java.sql.Connection;

@@ -11,7 +11,7 @@ import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOutcome;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;

@@ -16,7 +16,7 @@ import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.WriteSequencer;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;

@@ -12,7 +12,7 @@ import dev.paddock.ConfirmLoads;
 import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;

@@ -17,7 +17,7 @@ import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.Grant.Fill;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.List;

@@ -17,7 +17,7 @@ import dev.paddock.Paddock;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreOptions;
@@ -413,7 +413,7 @@ final class FailureTest {
             .store(
                 (environment, options) ->
                     fleet.env.await(
-                        dev.paddock.redis.RedisFillStore.openAsync(
+                        dev.paddock.redis.internal.store.RedisFillStore.openAsync(
                             fleet.redis.connect("loud", fleet.env), fleet.env, options),
                         Duration.ofSeconds(1)))
             .environment(fleet.env)

@@ -14,7 +14,7 @@ import dev.paddock.Codecs;
 import dev.paddock.LoadContext;
 import dev.paddock.Paddock;
 import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.redis.RedisFillStore;
+import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.InMemoryRedis;

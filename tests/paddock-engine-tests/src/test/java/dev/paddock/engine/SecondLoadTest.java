@@ -15,7 +15,7 @@ import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.CacheEvent.FillEnded;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RequestFate;

@@ -15,7 +15,7 @@ import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.Grant.Fill;
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.KeyState;
 import java.time.Duration;

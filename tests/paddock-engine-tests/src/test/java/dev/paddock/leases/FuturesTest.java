@@ -15,7 +15,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.StoreOptions;

@@ -12,7 +12,7 @@ import dev.paddock.LeaseListener;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.InMemoryRedis;

@@ -15,7 +15,7 @@ import dev.paddock.LeaseRun;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.InMemoryRedis;
 import dev.paddock.testkit.RealTimeEnvironment;

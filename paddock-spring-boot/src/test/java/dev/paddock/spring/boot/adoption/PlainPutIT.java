@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.fixture.Instance;

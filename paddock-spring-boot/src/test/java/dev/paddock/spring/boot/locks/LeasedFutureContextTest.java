@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.StoreOptions;

@@ -13,7 +13,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;

@@ -14,7 +14,7 @@ import ch.qos.logback.core.read.ListAppender;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.config.LeasedConfiguration;

@@ -11,7 +11,7 @@ import dev.paddock.ExtensionOutcome;
 import dev.paddock.Lease;
 import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseLock;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.PaddockLockProvider;
 import dev.paddock.spring.boot.PaddockLockRegistry;

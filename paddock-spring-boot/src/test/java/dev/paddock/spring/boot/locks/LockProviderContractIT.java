@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spring.boot.PaddockLockProvider;
 import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisServerProcess;

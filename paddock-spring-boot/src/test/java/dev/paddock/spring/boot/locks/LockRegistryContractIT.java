@@ -12,7 +12,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.StoreException;
-import dev.paddock.redis.StoredForm;
+import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.PaddockLockRegistry;
 import dev.paddock.testkit.FaultProxy;

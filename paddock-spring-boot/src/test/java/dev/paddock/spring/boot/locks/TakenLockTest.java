@@ -11,7 +11,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.spring.boot.Leased;

@@ -13,7 +13,7 @@ import dev.paddock.HotKeys;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.micrometer.PaddockMetrics;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;

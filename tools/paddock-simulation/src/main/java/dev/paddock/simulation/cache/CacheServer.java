@@ -6,8 +6,8 @@ package dev.paddock.simulation.cache;
 
 import static dev.paddock.simulation.cache.CacheWorld.KEY;
 
-import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.plan.Step;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.RedisText;

@@ -10,7 +10,7 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.CallOptions;
 import dev.paddock.Codec;
 import dev.paddock.LoadContext;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.plan.RandomChoices;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.RedisText;

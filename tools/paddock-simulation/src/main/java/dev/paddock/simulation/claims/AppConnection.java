@@ -10,10 +10,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.redis.AdoptedForm;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.RedisDeleter;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.fleet.Pod;
 import dev.paddock.simulation.world.Machine;
 import dev.paddock.simulation.world.ProcessConnection;

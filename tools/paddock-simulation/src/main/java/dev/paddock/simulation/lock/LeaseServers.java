@@ -4,10 +4,10 @@
  */
 package dev.paddock.simulation.lock;
 
-import dev.paddock.redis.RedisLeaseStore;
 import dev.paddock.redis.RedlockBootstrap;
-import dev.paddock.redis.RedlockLeaseStore;
-import dev.paddock.redis.RedlockNode;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.internal.store.RedlockNode;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.Machine;
 import dev.paddock.simulation.world.ProcessConnection;

@@ -6,7 +6,7 @@ package dev.paddock.simulation.lock;
 
 import dev.paddock.LeaseInspection;
 import dev.paddock.internal.LeaseRetention;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;
 import dev.paddock.spi.LeaseExtension;

@@ -8,7 +8,7 @@ import static dev.paddock.simulation.world.RedisText.bytes;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.ConfirmLoads;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.claims.Transaction.Behavior;
 import dev.paddock.simulation.claims.Transaction.Change;
 import dev.paddock.simulation.world.Invariant;

@@ -7,7 +7,7 @@ package dev.paddock.simulation.traffic;
 import static dev.paddock.simulation.world.RedisText.bytes;
 
 import dev.paddock.ConfirmLoads;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.traffic.TrafficHistory.Removed;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.RedisText;

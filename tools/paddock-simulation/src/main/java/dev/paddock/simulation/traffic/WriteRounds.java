@@ -7,7 +7,7 @@ package dev.paddock.simulation.traffic;
 import static dev.paddock.simulation.traffic.TrafficHistory.SECOND;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.simulation.claims.Transaction.Behavior;
 import dev.paddock.simulation.claims.Transaction.Change;
 import dev.paddock.simulation.plan.Kind;

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.internal.adopt.Deleter.ClearGuard;
 import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.KeyLister;

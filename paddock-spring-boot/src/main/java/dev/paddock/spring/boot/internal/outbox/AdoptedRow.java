@@ -11,7 +11,7 @@ import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.jdbc.OutboxTransaction;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.ClusterPrimaries;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;

@@ -10,7 +10,7 @@ import dev.paddock.internal.RedisError;
 import dev.paddock.internal.outbox.Invalidation;
 import dev.paddock.internal.outbox.Invalidator;
 import dev.paddock.jdbc.internal.DeliveryRoute;
-import dev.paddock.redis.AdoptedForm;
+import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;

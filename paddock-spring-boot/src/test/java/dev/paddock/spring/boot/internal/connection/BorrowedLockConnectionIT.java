@@ -16,7 +16,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.StoreException;
-import dev.paddock.redis.RedisLeaseStore;
+import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.LeaseExtension;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
