@@ -12,7 +12,7 @@ import dev.paddock.cli.tool.RawCommands;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.redis.internal.InfoReply;
 import dev.paddock.redis.internal.store.StoredForm;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;

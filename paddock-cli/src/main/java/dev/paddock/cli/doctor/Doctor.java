@@ -10,7 +10,7 @@ import dev.paddock.PaddockException;
 import dev.paddock.cli.doctor.Discovery.ConnectedServer;
 import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.Terminal;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;

@@ -7,7 +7,7 @@ package dev.paddock.cli.tool;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.redis.lettuce.LettuceRedlock;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.RedisURI;

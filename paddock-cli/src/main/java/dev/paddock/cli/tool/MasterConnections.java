@@ -6,7 +6,7 @@ package dev.paddock.cli.tool;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;

@@ -8,6 +8,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.lettuce.internal.client.ClusterStoreFactory;
+import dev.paddock.redis.lettuce.internal.client.LettuceStoreFactory;
+import dev.paddock.redis.lettuce.internal.client.RedisUris;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.ClientOptions;

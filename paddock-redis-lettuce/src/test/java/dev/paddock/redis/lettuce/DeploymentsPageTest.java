@@ -7,6 +7,7 @@ package dev.paddock.redis.lettuce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Paddock;
+import dev.paddock.redis.lettuce.internal.client.RedisUris;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.RedisClusterProcess;
 import io.lettuce.core.ReadFrom;

@@ -8,7 +8,7 @@ import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.cli.demo.setup.DemoException;
 import dev.paddock.redis.lettuce.LettuceRedis;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import io.lettuce.core.RedisURI;
 import java.time.Duration;
 import java.util.List;

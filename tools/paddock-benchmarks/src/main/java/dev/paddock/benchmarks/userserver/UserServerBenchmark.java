@@ -22,7 +22,7 @@ import dev.paddock.benchmarks.results.Unmeasured;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.lettuce.LettuceRedis;
-import dev.paddock.redis.lettuce.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.LettuceServers;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisException;
