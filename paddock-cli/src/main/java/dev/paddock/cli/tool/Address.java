@@ -8,6 +8,7 @@ import dev.paddock.redis.internal.RedisUriText;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.redis.lettuce.LettuceRedlock;
 import dev.paddock.redis.lettuce.internal.client.LettuceServers;
+import dev.paddock.redis.lettuce.internal.client.RedlockNodes;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.RedisURI;
@@ -78,7 +79,7 @@ public final class Address {
    * @throws IllegalArgumentException if a Redlock has too few or too many servers
    */
   public LeaseStoreFactory inspectionStore(Duration longestLease) {
-    return redlock ? redlockGroup(longestLease).toInspect() : leaseStore(longestLease);
+    return redlock ? RedlockNodes.toInspect(redisUris, longestLease) : leaseStore(longestLease);
   }
 
   /** Returns a store factory for acquiring leases, as an application would. */

@@ -11,6 +11,7 @@ import dev.paddock.redis.internal.store.RedlockLeaseStore;
 import dev.paddock.redis.lettuce.internal.client.ClusterStoreFactory;
 import dev.paddock.redis.lettuce.internal.client.LettuceStoreFactory;
 import dev.paddock.redis.lettuce.internal.client.RedisUris;
+import dev.paddock.redis.lettuce.internal.client.RedlockNodes;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.ClientOptions;
@@ -54,7 +55,6 @@ import java.util.List;
  * Without Sentinels, it does not notice replicas that are added later.
  */
 public final class LettuceRedis {
-  private static final int REDLOCK_SERVERS_MIN = 3;
 
   private LettuceRedis() {}
 
@@ -305,14 +305,6 @@ public final class LettuceRedis {
   }
 
   private static LettuceRedlock redlockOf(List<RedisURI> uris) {
-    if (uris.size() < REDLOCK_SERVERS_MIN) {
-      throw new IllegalArgumentException(
-          "Redlock needs 3 servers at least, preferably an odd number, not " + uris.size());
-    }
-    if (uris.stream().anyMatch(RedisUris::hasSentinels)) {
-      throw new IllegalArgumentException(
-          "the servers of a Redlock must be independent: list their own addresses, not Sentinels");
-    }
-    return new LettuceRedlock(uris, RedlockLeaseStore.LEASE_TIME_MAX_DEFAULT);
+    return new LettuceRedlock(RedlockNodes.check(uris), RedlockLeaseStore.LEASE_TIME_MAX_DEFAULT);
   }
 }

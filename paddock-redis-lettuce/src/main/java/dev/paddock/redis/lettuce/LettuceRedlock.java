@@ -9,24 +9,14 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.LeaseLock;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.internal.store.RedlockLeaseStore;
-import dev.paddock.redis.internal.store.RedlockNode;
-import dev.paddock.redis.lettuce.internal.client.BackgroundConnectTransport;
-import dev.paddock.redis.lettuce.internal.client.ClientTemplate;
-import dev.paddock.redis.lettuce.internal.client.LettuceStoreFactory;
-import dev.paddock.redis.lettuce.internal.client.OwnedClient;
-import dev.paddock.redis.lettuce.internal.client.RedisUris;
+import dev.paddock.redis.lettuce.internal.client.RedlockNodes;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreOptions;
-import io.lettuce.core.ReadFrom;
-import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 
 /**
@@ -94,7 +84,11 @@ public final class LettuceRedlock implements LeaseStoreFactory {
     LeaseStoreFactory bootstrapping =
         (environment, options) -> {
           RedlockLeaseStore.bootstrap(
-              connectNodes(environment, options), longestLease, occasion, environment, options);
+              RedlockNodes.connect(uris, environment, options),
+              longestLease,
+              occasion,
+              environment,
+              options);
           return open(environment, options);
         };
     // Bootstrap through a temporary LeaseLock, which supplies an Environment and tests the servers.
@@ -104,59 +98,13 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
     return RedlockLeaseStore.open(
-        connectNodes(environment, options), longestLease, environment, options);
-  }
-
-  /**
-   * Returns a factory for diagnostics, whose stores open even if no majority can grant leases.
-   * {@link LeaseLock#inspect} then reports the state of each server.
-   *
-   * @return a factory of {@linkplain RedlockLeaseStore#openToInspect inspection stores}, which
-   *     still need a majority to grant a lease
-   */
-  public LeaseStoreFactory toInspect() {
-    return (environment, options) ->
-        RedlockLeaseStore.openToInspect(
-            connectNodes(environment, options), longestLease, environment, options);
-  }
-
-  /** Starts connecting to all servers. Their shared client closes with the last transport. */
-  private List<RedlockNode> connectNodes(Environment environment, StoreOptions options) {
-    OwnedClient owned =
-        new OwnedClient(
-            ClientTemplate.DEFAULT.forLocks(), environment, options.connectTimeout(), options);
-    RedisClient client = owned.standaloneClient();
-    AtomicInteger open = new AtomicInteger(uris.size());
-    Runnable onClosed =
-        () -> {
-          if (open.decrementAndGet() == 0) {
-            CompletionStage<Void> unused = owned.shutdown();
-          }
-        };
-    List<RedlockNode> nodes = new ArrayList<>();
-    for (RedisURI uri : uris) {
-      LettuceStoreFactory connector = new LettuceStoreFactory(client, uri, ReadFrom.UPSTREAM);
-      BackgroundConnectTransport transport =
-          new BackgroundConnectTransport(
-              RedisUris.address(uri),
-              environment,
-              () -> connector.openTransport(environment, options),
-              onClosed);
-      transport.startConnecting();
-      nodes.add(new RedlockNode(serverName(uri), transport));
-    }
-    return nodes;
-  }
-
-  /** Returns a server's name, including its database, since each database has its own keys. */
-  private static String serverName(RedisURI uri) {
-    return RedisUris.address(uri) + (uri.getDatabase() == 0 ? "" : "/" + uri.getDatabase());
+        RedlockNodes.connect(uris, environment, options), longestLease, environment, options);
   }
 
   @Override
   public String toString() {
     return uris.stream()
-        .map(LettuceRedlock::serverName)
+        .map(RedlockNodes::serverName)
         .collect(Collectors.joining(",", "LettuceRedlock[", "]"));
   }
 }

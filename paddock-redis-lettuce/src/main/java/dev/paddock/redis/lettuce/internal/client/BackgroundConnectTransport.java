@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * at startup. Commands wait for the first attempt. If that attempt fails, commands are rejected
  * without being sent until a later attempt succeeds.
  */
-public final class BackgroundConnectTransport implements RedisTransport {
+final class BackgroundConnectTransport implements RedisTransport {
   private final String address;
   private final RetryingStoreOpener<RedisTransport> opener;
   private final Runnable onClosed;
@@ -37,7 +37,7 @@ public final class BackgroundConnectTransport implements RedisTransport {
    * @param connector opens the transport; blocks, and runs on the environment's executor
    * @param onClosed runs once, after the connection was closed
    */
-  public BackgroundConnectTransport(
+  BackgroundConnectTransport(
       String address,
       Environment environment,
       Supplier<? extends RedisTransport> connector,
@@ -47,7 +47,7 @@ public final class BackgroundConnectTransport implements RedisTransport {
     this.onClosed = onClosed;
   }
 
-  public void startConnecting() {
+  void startConnecting() {
     opener.openQuietly();
   }
 

@@ -49,7 +49,7 @@ import java.util.concurrent.CompletionStage;
  *       {@link ClusterTopology} asks.
  * </ul>
  */
-public final class OwnedClient implements NettyCustomizer {
+final class OwnedClient implements NettyCustomizer {
   private static final Duration TOPOLOGY_REFRESH_PERIOD = Duration.ofSeconds(30);
   private static final Duration KEEP_ALIVE_IDLE = Duration.ofSeconds(15);
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(5);
@@ -64,7 +64,7 @@ public final class OwnedClient implements NettyCustomizer {
   private final ThreadEndGuard guard;
   private final AbstractRedisClient client;
 
-  public OwnedClient(
+  OwnedClient(
       ClientTemplate template,
       Environment environment,
       Duration connectTimeout,
@@ -158,7 +158,7 @@ public final class OwnedClient implements NettyCustomizer {
     return socket.build();
   }
 
-  public RedisClient standaloneClient() {
+  RedisClient standaloneClient() {
     return (RedisClient) client;
   }
 
@@ -194,7 +194,7 @@ public final class OwnedClient implements NettyCustomizer {
   }
 
   /** Closes connections and ends threads, without blocking. Never completes exceptionally. */
-  public CompletionStage<Void> shutdown() {
+  CompletionStage<Void> shutdown() {
     if (client instanceof RedisClusterClient cluster) {
       // Turn the periodic refresh off, or a topology read that ends after this would restart it.
       cluster.setOptions(
