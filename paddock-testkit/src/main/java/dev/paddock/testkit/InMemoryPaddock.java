@@ -12,6 +12,7 @@ import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.spi.StoreOptions;
+import dev.paddock.testkit.internal.SkewedEnvironment;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -13,6 +13,8 @@ import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.ScriptCache.Script;
+import dev.paddock.testkit.internal.ClusterSlots;
+import dev.paddock.testkit.internal.Sha1;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -7,6 +7,7 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.testkit.internal.Sha1;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

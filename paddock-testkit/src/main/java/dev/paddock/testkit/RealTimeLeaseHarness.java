@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
+import dev.paddock.testkit.internal.RealTimeWaits;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;

@@ -7,6 +7,8 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.testkit.internal.ClusterSlots;
+import dev.paddock.testkit.internal.ServerPolling;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

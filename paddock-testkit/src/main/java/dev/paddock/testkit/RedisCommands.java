@@ -115,7 +115,7 @@ public final class RedisCommands implements RedisConsole, AutoCloseable {
   }
 
   /** Blocks without a timeout until the server pushes a message, such as a line of MONITOR. */
-  @Nullable Object readPushMessage() throws IOException {
+  public @Nullable Object readPushMessage() throws IOException {
     socket.setSoTimeout(0);
     return readRespValue();
   }

@@ -187,7 +187,8 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  static Path resolveBinary() {
+  /** Returns the binary that {@link #start(String...)} runs. */
+  public static Path resolveBinary() {
     String property = System.getProperty(PROPERTY);
     String choice = property == null ? System.getenv(PROPERTY) : property;
     return choice == null || choice.isEmpty() || choice.equals(BUNDLED_PROPERTY_VALUE)

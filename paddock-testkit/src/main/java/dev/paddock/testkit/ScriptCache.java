@@ -7,6 +7,7 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.testkit.internal.Sha1;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

@@ -7,6 +7,8 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.testkit.internal.PrimaryWithReplicas;
+import dev.paddock.testkit.internal.ReplicationInfo;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -5,6 +5,8 @@
 package dev.paddock.testkit;
 
 import dev.paddock.redis.internal.store.RedisFillStore;
+import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.internal.RedisServerHarness;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

@@ -4,6 +4,8 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.testkit.internal.FillStoreHarness;
+
 final class AdoptedFormTest extends AdoptedFormContract {
   @Override
   FillStoreHarness newHarness() {

@@ -15,6 +15,7 @@ import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.internal.Sha1;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

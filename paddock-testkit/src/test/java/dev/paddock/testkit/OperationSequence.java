@@ -16,6 +16,8 @@ import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.internal.protocol.ReadReply;
 import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.internal.RedisServerHarness;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.testkit;
 
+import dev.paddock.testkit.internal.ClusterSlots;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -11,6 +11,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.testkit.internal.CommandCounter;
+import dev.paddock.testkit.internal.FaultProxy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -24,6 +24,7 @@ import dev.paddock.spi.LeaseRequest;
 import dev.paddock.spi.LeaseRequest.Waiting;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.StoreKey;
+import dev.paddock.testkit.internal.ClusterSlots;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,11 +10,11 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.cli.tool.Ran;
 import dev.paddock.redis.internal.store.StoredForm;
-import dev.paddock.testkit.PrimaryWithReplicas;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerRelease;
 import dev.paddock.testkit.internal.CloudRedisProxy;
+import dev.paddock.testkit.internal.PrimaryWithReplicas;
+import dev.paddock.testkit.internal.ServerRelease;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;

@@ -4,10 +4,10 @@
  */
 package dev.paddock.redis.jedis;
 
-import dev.paddock.testkit.FillStoreHarness;
-import dev.paddock.testkit.FillStoreTck;
-import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.internal.FillStoreTck;
+import dev.paddock.testkit.internal.RedisServerHarness;
 import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * be killed, paused and resumed. This class is thread-safe, except that calls to {@link #pause()}
  * and {@link #resume()} must alternate on one thread.
  */
-@NullMarked
 public final class ChildJvm {
   private static final long EXIT_TIMEOUT_SECONDS = 5;
 

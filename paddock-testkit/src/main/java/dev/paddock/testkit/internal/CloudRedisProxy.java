@@ -20,11 +20,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** A loopback proxy that makes a real Redis server behave like a managed cloud service. */
-@NullMarked
 public final class CloudRedisProxy implements AutoCloseable {
   /** Return this from {@link #commandRewriter} to close the connection. */
   public static final List<String> HANG_UP = List.of("HANG UP");

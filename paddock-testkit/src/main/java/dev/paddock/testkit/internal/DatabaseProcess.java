@@ -22,7 +22,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  * directory. If the program is not installed, the calling test is skipped. If an environment
  * variable gives a wrong path for the program, the test fails.
  */
-@NullMarked
 public final class DatabaseProcess {
   private static final long STARTUP_TIMEOUT_SECONDS = 120;
   private static final String OS_USER_NAME = System.getProperty("user.name");

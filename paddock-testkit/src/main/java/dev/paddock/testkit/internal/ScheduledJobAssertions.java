@@ -18,9 +18,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Supplier;
-import org.jspecify.annotations.NullMarked;
 
-@NullMarked
 public final class ScheduledJobAssertions {
   private static final int INSTANCE_COUNT = 3;
   private static final int JOB_COUNT = 50;

@@ -15,7 +15,6 @@ import dev.paddock.StoreException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.spi.StoreOptions;
-import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
-import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -37,7 +35,6 @@ import org.junit.jupiter.api.Timeout;
  * Tests how a Redis client handles broken connections and a hung server. The subclasses live in the
  * client modules, because each client's transport class is package-private.
  */
-@NullMarked
 @Timeout(120)
 @SuppressWarnings("NullAway.Init") // JUnit's lifecycle methods set the fields.
 public abstract class TransportFaultsSuite<T extends RedisTransport> {

@@ -10,14 +10,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jspecify.annotations.NullMarked;
 
 /**
  * A twemproxy on the loopback interface, in front of one server. If a client sends an unsupported
  * command, twemproxy closes the connection. {@code PADDOCK_TWEMPROXY} can give the program's path.
  * If that variable is unset and the program is not installed, the calling test is skipped.
  */
-@NullMarked
 public final class Twemproxy implements AutoCloseable {
   private final int port;
   private final Process process;

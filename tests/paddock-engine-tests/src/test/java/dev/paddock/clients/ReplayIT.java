@@ -9,9 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.Cache;
 import dev.paddock.StoreException;
-import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.FaultProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.SelfSignedCertificate;
+import dev.paddock.testkit.internal.SelfSignedCertificate;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

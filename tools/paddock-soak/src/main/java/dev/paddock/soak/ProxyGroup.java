@@ -4,8 +4,8 @@
  */
 package dev.paddock.soak;
 
-import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.FaultProxy;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -5,7 +5,7 @@
 package dev.paddock.soak;
 
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerClocks;
+import dev.paddock.testkit.internal.ServerClocks;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;

@@ -6,7 +6,7 @@ package dev.paddock.cli.demo.redis;
 
 import dev.paddock.cli.demo.setup.DemoException;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerClocks;
+import dev.paddock.testkit.internal.ServerClocks;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

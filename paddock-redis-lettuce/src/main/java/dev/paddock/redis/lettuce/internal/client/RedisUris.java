@@ -173,7 +173,7 @@ public final class RedisUris {
     }
   }
 
-  public static boolean hasSentinels(RedisURI uri) {
+  static boolean hasSentinels(RedisURI uri) {
     return !uri.getSentinels().isEmpty();
   }
 

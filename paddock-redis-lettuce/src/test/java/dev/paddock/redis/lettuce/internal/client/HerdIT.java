@@ -11,7 +11,7 @@ import dev.paddock.CacheEvent;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.ServerRelease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

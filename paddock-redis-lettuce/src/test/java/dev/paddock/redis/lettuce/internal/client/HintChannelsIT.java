@@ -12,9 +12,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spi.HintSubscription;
-import dev.paddock.testkit.FaultProxy;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.FaultProxy;
 import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;

@@ -12,7 +12,7 @@ import dev.paddock.Codecs;
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.ServerRelease;
 import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import dev.paddock.testkit.LeaseStoreHarness;
 import dev.paddock.testkit.LeaseStoreTck;
 import dev.paddock.testkit.RealTimeLeaseHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.ServerRelease;
 import dev.paddock.testkit.internal.TransportTesting;
 import java.time.Duration;
 import java.util.Objects;

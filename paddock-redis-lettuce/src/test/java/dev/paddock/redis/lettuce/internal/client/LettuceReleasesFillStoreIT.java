@@ -5,11 +5,11 @@
 package dev.paddock.redis.lettuce.internal.client;
 
 import dev.paddock.redis.lettuce.LettuceRedis;
-import dev.paddock.testkit.FillStoreHarness;
-import dev.paddock.testkit.FillStoreTck;
-import dev.paddock.testkit.RedisServerHarness;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.ServerRelease;
+import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.internal.FillStoreTck;
+import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.internal.ServerRelease;
 import dev.paddock.testkit.internal.TransportTesting;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -7,7 +7,7 @@ package dev.paddock.redis.lettuce.internal.client;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.SelfSignedCertificate;
+import dev.paddock.testkit.internal.SelfSignedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -14,7 +14,7 @@ import dev.paddock.benchmarks.results.Rows;
 import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.workload.BatchCall;
 import dev.paddock.benchmarks.workload.Payload;
-import dev.paddock.testkit.FaultProxy;
+import dev.paddock.testkit.internal.FaultProxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import dev.paddock.benchmarks.results.Rows;
 import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.workload.Payload;
 import dev.paddock.redis.lettuce.LettuceRedis;
-import dev.paddock.testkit.CommandCounter;
+import dev.paddock.testkit.internal.CommandCounter;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;

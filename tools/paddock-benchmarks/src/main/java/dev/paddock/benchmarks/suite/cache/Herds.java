@@ -15,7 +15,7 @@ import dev.paddock.benchmarks.results.Rows;
 import dev.paddock.benchmarks.testbed.ServerInfo;
 import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.testbed.WorkerProcess;
-import dev.paddock.testkit.CommandCounter;
+import dev.paddock.testkit.internal.CommandCounter;
 import dev.paddock.testkit.internal.WallClock;
 import java.io.IOException;
 import java.util.ArrayList;

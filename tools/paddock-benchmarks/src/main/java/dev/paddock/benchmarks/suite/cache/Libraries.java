@@ -13,7 +13,7 @@ import dev.paddock.benchmarks.results.Pairs;
 import dev.paddock.benchmarks.results.ResultLine;
 import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.testbed.WorkerProcess;
-import dev.paddock.testkit.CommandCounter;
+import dev.paddock.testkit.internal.CommandCounter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;

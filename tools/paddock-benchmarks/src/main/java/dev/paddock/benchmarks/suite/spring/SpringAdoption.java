@@ -15,7 +15,7 @@ import dev.paddock.benchmarks.suite.cache.Throughput;
 import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.testbed.WorkerProcess;
 import dev.paddock.benchmarks.workload.Payload;
-import dev.paddock.testkit.CommandCounter;
+import dev.paddock.testkit.internal.CommandCounter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

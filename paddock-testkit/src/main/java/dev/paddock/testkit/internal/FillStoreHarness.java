@@ -2,10 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
+import dev.paddock.testkit.RedisConsole;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;

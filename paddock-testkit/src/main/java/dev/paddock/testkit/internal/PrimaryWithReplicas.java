@@ -2,8 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
+import dev.paddock.testkit.RedisCommands;
+import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.SentinelGroup;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -2,18 +2,18 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import java.util.Arrays;
 
 /** Computes Redis Cluster slots: the CRC16 (XMODEM) of a key's hash tag, or of the whole key. */
-final class ClusterSlots {
+public final class ClusterSlots {
   private static final int SLOTS = 16384;
   private static final int CRC16_POLYNOMIAL = 0x1021;
 
   private ClusterSlots() {}
 
-  static boolean sameSlot(byte[] one, byte[] other) {
+  public static boolean sameSlot(byte[] one, byte[] other) {
     int open = indexOf(one, '{', 0);
     int close = open < 0 ? -1 : indexOf(one, '}', open + 1);
     // Fast path: keys that are equal up to the end of the hash tag need no checksum.
@@ -23,7 +23,7 @@ final class ClusterSlots {
         || of(one) == of(other);
   }
 
-  static int of(byte[] key) {
+  public static int of(byte[] key) {
     int open = indexOf(key, '{', 0);
     int close = open < 0 ? -1 : indexOf(key, '}', open + 1);
     return close > open + 1

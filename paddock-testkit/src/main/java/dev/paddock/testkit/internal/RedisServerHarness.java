@@ -2,13 +2,17 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
+import dev.paddock.testkit.RealTimeEnvironment;
+import dev.paddock.testkit.RedisClusterProcess;
+import dev.paddock.testkit.RedisConsole;
+import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -14,13 +14,13 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Waits in real time, with a timeout that is generous enough for a slow machine. */
-final class RealTimeWaits {
+public final class RealTimeWaits {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long POLL_MILLIS = 5;
 
   private RealTimeWaits() {}
 
-  static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
+  public static <T extends @Nullable Object> T await(CompletionStage<T> stage) {
     CompletableFuture<T> future = stage.toCompletableFuture();
     try {
       return future.get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
@@ -36,7 +36,7 @@ final class RealTimeWaits {
     }
   }
 
-  static void awaitUntil(String what, BooleanSupplier condition) {
+  public static void awaitUntil(String what, BooleanSupplier condition) {
     long start = System.nanoTime();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - start > TIMEOUT.toNanos()) {

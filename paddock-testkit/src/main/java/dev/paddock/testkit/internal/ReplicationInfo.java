@@ -2,17 +2,20 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import dev.paddock.redis.internal.InfoReply;
+import dev.paddock.testkit.RedisCommands;
+import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-record ReplicationInfo(boolean primary, boolean replicaInSync, long offset, long replicasOnline) {
+public record ReplicationInfo(
+    boolean primary, boolean replicaInSync, long offset, long replicasOnline) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  static ReplicationInfo of(RedisServerProcess server) {
+  public static ReplicationInfo of(RedisServerProcess server) {
     // Use a new connection, because a server may drop its clients when it becomes a replica.
     try (RedisCommands commands = server.connect()) {
       Map<String, String> info = InfoReply.parse(commands.text("INFO", "replication"));
@@ -26,7 +29,7 @@ record ReplicationInfo(boolean primary, boolean replicaInSync, long offset, long
     }
   }
 
-  static void awaitUntil(String what, BooleanSupplier condition) {
+  public static void awaitUntil(String what, BooleanSupplier condition) {
     ServerPolling.await(TIMEOUT, what, condition);
   }
 }

@@ -2,10 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.testkit.RedisCommands;
+import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashSet;

@@ -2,10 +2,11 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-final class ServerPolling {
+public final class ServerPolling {
   private static final long POLL_MILLIS = 20;
 
   private ServerPolling() {}
@@ -22,7 +22,7 @@ final class ServerPolling {
    * @param what describes the condition in the failure message
    * @throws IllegalStateException on timeout, or if the thread is interrupted
    */
-  static void await(Duration limit, String what, BooleanSupplier condition) {
+  public static void await(Duration limit, String what, BooleanSupplier condition) {
     long start = System.nanoTime();
     while (!isConditionMet(condition)) {
       if (System.nanoTime() - start > limit.toNanos()) {

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit;
+package dev.paddock.testkit.internal;
 
 import static java.util.Objects.requireNonNull;
 
@@ -45,7 +45,7 @@ public final class SkewedEnvironment implements Environment {
     wallOffsetMillis.addAndGet(by.toMillis());
   }
 
-  Environment base() {
+  public Environment base() {
     return base;
   }
 
