@@ -12,8 +12,6 @@
  *       beforeInvocation} eviction.
  *   <li>{@code HookedCache} supports older Spring versions, and {@code SyncCacheOperationSource} an
  *       application's own interceptor.
- *   <li>{@code ProtectionSummary}, {@code CacheClassifier} and {@code IneffectiveProperties} write
- *       the startup summary.
  * </ul>
  */
 @NullMarked

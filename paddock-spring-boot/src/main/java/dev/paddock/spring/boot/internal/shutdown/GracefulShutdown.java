@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.intercept;
+package dev.paddock.spring.boot.internal.shutdown;
 
 import dev.paddock.Paddock;
 import dev.paddock.internal.adopt.Protector;
@@ -11,6 +11,7 @@ import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.writer.WriterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;

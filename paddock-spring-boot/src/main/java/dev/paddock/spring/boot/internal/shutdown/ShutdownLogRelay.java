@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.intercept;
+package dev.paddock.spring.boot.internal.shutdown;
 
 import dev.paddock.spring.boot.internal.Logs;
 import java.util.logging.Handler;
