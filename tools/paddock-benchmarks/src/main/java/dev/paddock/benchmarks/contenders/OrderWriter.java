@@ -4,7 +4,6 @@
  */
 package dev.paddock.benchmarks.contenders;
 
-import dev.paddock.benchmarks.workload.Payload;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import io.lettuce.core.RedisURI;
 import java.util.List;

@@ -8,7 +8,6 @@ import dev.paddock.Cache;
 import dev.paddock.CacheAside;
 import dev.paddock.Codecs;
 import dev.paddock.Paddock;
-import dev.paddock.benchmarks.workload.Payload;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;

@@ -4,7 +4,6 @@
  */
 package dev.paddock.benchmarks.contenders;
 
-import dev.paddock.benchmarks.workload.Payload;
 import io.lettuce.core.KeyValue;
 import io.lettuce.core.LettuceFutures;
 import io.lettuce.core.RedisClient;

@@ -3,11 +3,10 @@
  * SPDX-License-Identifier: Apache-2.0
  */
 /**
- * The values, traffic and faults that the benchmarks use.
+ * The traffic and faults that the benchmarks use.
  *
- * <p>{@code Payload} is the cached value. {@code Mix} and {@code Zipf} generate calls, and {@code
- * Timeline} starts calls at set times. {@code ClearRate}, {@code RowChange} and {@code Outage} list
- * the variants of one benchmark each.
+ * <p>{@code Mix} and {@code Zipf} generate calls, and {@code Timeline} starts calls at set times.
+ * {@code ClearRate}, {@code RowChange} and {@code Outage} list the variants of one benchmark each.
  */
 @NullMarked
 package dev.paddock.benchmarks.workload;

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.benchmarks.Benchmark;
 import dev.paddock.benchmarks.Scale;
+import dev.paddock.benchmarks.contenders.Payload;
 import dev.paddock.benchmarks.protocol.Json;
 import dev.paddock.benchmarks.report.JsonReport;
 import dev.paddock.benchmarks.results.Rows;
@@ -16,7 +17,6 @@ import dev.paddock.benchmarks.testbed.Testbed;
 import dev.paddock.benchmarks.testbed.WorkerProcess;
 import dev.paddock.benchmarks.workload.ClearRate;
 import dev.paddock.benchmarks.workload.Mix;
-import dev.paddock.benchmarks.workload.Payload;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

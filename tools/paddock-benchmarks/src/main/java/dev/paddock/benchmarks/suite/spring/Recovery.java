@@ -8,10 +8,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import dev.paddock.benchmarks.BenchmarkException;
 import dev.paddock.benchmarks.contenders.AnnotatedReader;
+import dev.paddock.benchmarks.contenders.Payload;
 import dev.paddock.benchmarks.results.ResultLine;
 import dev.paddock.benchmarks.results.Rows;
 import dev.paddock.benchmarks.testbed.Testbed;
-import dev.paddock.benchmarks.workload.Payload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

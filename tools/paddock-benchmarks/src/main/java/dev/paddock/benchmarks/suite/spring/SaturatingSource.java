@@ -4,8 +4,8 @@
  */
 package dev.paddock.benchmarks.suite.spring;
 
+import dev.paddock.benchmarks.contenders.Payload;
 import dev.paddock.benchmarks.contenders.Reader;
-import dev.paddock.benchmarks.workload.Payload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;

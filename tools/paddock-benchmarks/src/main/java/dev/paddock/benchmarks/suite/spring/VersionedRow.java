@@ -5,7 +5,7 @@
 package dev.paddock.benchmarks.suite.spring;
 
 import dev.paddock.benchmarks.contenders.AnnotatedReader;
-import dev.paddock.benchmarks.workload.Payload;
+import dev.paddock.benchmarks.contenders.Payload;
 import dev.paddock.benchmarks.workload.Timeline;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.benchmarks.workload;
+package dev.paddock.benchmarks.contenders;
 
 import java.util.Arrays;
 
