@@ -106,7 +106,8 @@ final class CacheTrial {
         new BarrierRequest(BarrierRequest.keyOf(namespace, id), namespace, id, 0, 1);
     // Also write the key that records the cache's last clear, because loads with tags need it.
     trial.await(
-        Objects.requireNonNull(store.markers())
+        store
+            .markers()
             .keep(new BarrierRequest(BarrierRequest.keyOf(namespace, null), namespace, "a", 0, 1)));
     trial.await(store.raiseBarrier(request));
   }

@@ -20,7 +20,6 @@ import dev.paddock.internal.protocol.BarrierRequest;
 import dev.paddock.internal.protocol.ChangeLogRequest;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.internal.protocol.Generation;
-import dev.paddock.internal.protocol.MarkerStore;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
@@ -121,11 +120,11 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
             barrierLabelOf(tag),
             invalidation.marginMillis(),
             invalidation.markerTtlMillis());
-    MarkerStore markers = store.markers();
     CompletionStage<?> logged =
-        tag == null || markers == null
+        tag == null
             ? CompletableFuture.allOf()
-            : sendWithTimeout(BarrierRequest.keyOf(space, null), () -> markers.append(request));
+            : sendWithTimeout(
+                BarrierRequest.keyOf(space, null), () -> store.markers().append(request));
     return logged.thenCompose(unused -> sendWithTimeout(key, () -> store.raiseBarrier(request)));
   }
 

@@ -166,11 +166,6 @@ public final class BarrierCache {
     return labels;
   }
 
-  /** Returns the cap on a value's TTL, for stores that cannot detect lost invalidation records. */
-  public long retentionMillis() {
-    return retentionMillis;
-  }
-
   public StoreKey keyOf(String label) {
     return BarrierRequest.keyOf(keyPrefix, label.equals(CACHE_LABEL) ? null : label.substring(1));
   }
@@ -190,7 +185,7 @@ public final class BarrierCache {
   public void invalidate(String label, StoreCallback<Long> then) {
     BarrierRequest request = request(label);
     getOrAddBarrier(label).lastInvalidationNumber = startedInvalidations.incrementAndGet();
-    if (label.equals(CACHE_LABEL) || !commands.isSupported()) {
+    if (label.equals(CACHE_LABEL)) {
       sendInvalidation(request, then);
       return;
     }

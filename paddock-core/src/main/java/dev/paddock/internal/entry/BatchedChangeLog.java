@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 /** Batches requests to the change log, with one command in flight at a time. */
 final class BatchedChangeLog {
 
-  static final class LogUnsupportedException extends RuntimeException {
+  static final class LogRefusedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    LogUnsupportedException() {
-      super("the store keeps no change log", null, false, false);
+    LogRefusedException() {
+      super("Redis refuses the change log", null, false, false);
     }
   }
 
@@ -168,7 +168,7 @@ final class BatchedChangeLog {
         .whenComplete(
             (times, error) -> {
               if (error == null && times.isEmpty()) {
-                fail(batch, new LogUnsupportedException());
+                fail(batch, new LogRefusedException());
               } else if (error == null) {
                 reportedRecordingGaps = gap;
                 complete(batch, times, sentNanos);

@@ -109,8 +109,7 @@ public final class EntryPolicy<V> {
   private void readMarkers(
       StoredEntry entry, long sinceNanos, StoreCallback<BarrierCache.Verdict> then) {
     BarrierCache barrierCache = requireNonNull(barriers);
-    if (barrierCache.commands.isSupported()
-        && barrierCache.checkTimestamps(entry, sinceNanos) == BarrierCache.Verdict.VALID) {
+    if (barrierCache.checkTimestamps(entry, sinceNanos) == BarrierCache.Verdict.VALID) {
       barrierCache.versions.checkOrAskPrimary(entry, then);
       return;
     }

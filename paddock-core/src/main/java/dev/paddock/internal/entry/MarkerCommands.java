@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.entry;
 
-import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
@@ -42,12 +41,8 @@ final class MarkerCommands {
     this.barriers = barriers;
   }
 
-  boolean isSupported() {
-    return gateway.store().markers() != null;
-  }
-
   private MarkerStore store() {
-    return requireNonNull(gateway.store().markers());
+    return gateway.store().markers();
   }
 
   /** Reads {@link Marker}s from the primary. */

@@ -95,12 +95,12 @@ final class MarkerVersions {
   }
 
   /**
-   * Checks an entry that has no marker versions. A tag's marker counts as lost if the tag appears
-   * in the log of tag invalidations but has no invalidation timestamp.
+   * Checks a stored entry of the format without marker versions. A tag's marker counts as lost if
+   * the tag appears in the log of tag invalidations but has no invalidation timestamp.
    */
   private Verdict checkUnversioned(StoredEntry entry) {
     SeenMarker cache = lastSeen(BarrierCache.CACHE_LABEL);
-    if (entry.tags().isEmpty() || cache.logLength == 0 || !barriers.commands.isSupported()) {
+    if (entry.tags().isEmpty() || cache.logLength == 0) {
       return Verdict.VALID;
     }
     TagLog log = fullTagLog;
@@ -124,8 +124,6 @@ final class MarkerVersions {
     Verdict verdict = checkCachedVersions(entry);
     if (verdict != Verdict.UNKNOWN) {
       then.accept(verdict, null);
-    } else if (!barriers.commands.isSupported()) {
-      then.accept(Verdict.MARKER_LOST, null);
     } else if (entry.markerVersions().isEmpty()) {
       long sentNanos = env.nanoTime();
       barriers.commands.readLog(

@@ -167,7 +167,7 @@ final class PermitLease implements PermitSubscription.Listener {
 
   void unregister(boolean permanently, CompletableFuture<Boolean> done) {
     shuttingDown |= permanently;
-    if (share.isUnsupportedByStore() || !(share.isRegistered() || reportInProgress)) {
+    if (!(share.isRegistered() || reportInProgress)) {
       deactivate();
       done.complete(true);
     } else {
@@ -181,9 +181,7 @@ final class PermitLease implements PermitSubscription.Listener {
    * repeated, because the store sends a notification when permits become free.
    */
   boolean needsReport(int running, int foreground, int wanted) {
-    if (reportInProgress
-        || share.isUnsupportedByStore()
-        || (engine.isClosed() && pendingUnregistrations.isEmpty())) {
+    if (reportInProgress || (engine.isClosed() && pendingUnregistrations.isEmpty())) {
       return false;
     }
     boolean surplus = running < heldPermits && (lastReply.contended() || shuttingDown);
@@ -265,12 +263,6 @@ final class PermitLease implements PermitSubscription.Listener {
   private void onReply(PermitReply answer, long sentNanos) {
     replyCount++;
     outageSuspected = false;
-    if (answer.processes() == 0) {
-      share.markUnsupportedByStore();
-      pendingUnregistrations.forEach(done -> done.complete(true));
-      useLocalShare("is not supported by this store");
-      return;
-    }
     share.onReply(answer, sentNanos);
     if (answer.permits() < share.requestedSize()) {
       events.onLoadLimitDegraded(

@@ -26,7 +26,6 @@ final class PermitShare {
   private int agreedSize;
 
   private int reservedPermits;
-  private boolean unsupportedByStore;
   private boolean registered;
   private long registeredAtNanos;
   private int processCount;
@@ -51,27 +50,17 @@ final class PermitShare {
 
   /** Returns the size that applies to the whole fleet, with the reserved permit. */
   int fleetSize() {
-    return (unsupportedByStore ? requestedSize : Math.min(requestedSize, agreedSize))
-        + reservedPermits;
+    return Math.min(requestedSize, agreedSize) + reservedPermits;
   }
 
   /** Returns this process's share, with the reserved permit. */
   int permits() {
     int count = Math.max(processCount, formerProcessCount);
-    return unsupportedByStore ? fleetSize() : count == 0 ? 1 : Math.max(1, fleetSize() / count);
+    return count == 0 ? 1 : Math.max(1, fleetSize() / count);
   }
 
   int unreservedPermits() {
     return Math.max(1, permits() - reservedPermits);
-  }
-
-  boolean isUnsupportedByStore() {
-    return unsupportedByStore;
-  }
-
-  /** Gives this process the whole limit, because the store cannot divide it. */
-  void markUnsupportedByStore() {
-    unsupportedByStore = true;
   }
 
   boolean isRegistered() {

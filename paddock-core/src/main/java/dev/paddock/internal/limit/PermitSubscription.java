@@ -77,9 +77,7 @@ final class PermitSubscription {
             processId,
             (count, report) -> serial.execute(() -> listener.onNotified(count, report)));
     current = opened;
-    if (opened != null) {
-      opened.ready().thenAccept(ready -> serial.execute(() -> onReady(opened, ready)));
-    }
+    opened.ready().thenAccept(ready -> serial.execute(() -> onReady(opened, ready)));
   }
 
   private void onReady(HintSubscription opened, boolean ready) {

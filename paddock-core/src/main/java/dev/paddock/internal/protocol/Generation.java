@@ -8,10 +8,10 @@ package dev.paddock.internal.protocol;
  * Identifies a period in which a server loses no acknowledged write. A restart or a failover starts
  * a new generation.
  *
- * @param id equal in all processes for the same generation; 0 if the store cannot tell
+ * @param id equal in all processes for the same generation; 0 if the server cannot tell
  * @param coversShard whether all keys of the {@linkplain FillStore#shardOf shard} have this ID
  */
 public record Generation(long id, boolean coversShard) {
-  /** The reply of a store that cannot detect lost writes. */
+  /** The generation of a server that does not show its restarts and failovers. */
   public static final Generation UNKNOWN = new Generation(0, true);
 }

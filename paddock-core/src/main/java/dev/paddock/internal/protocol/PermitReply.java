@@ -12,7 +12,7 @@ import java.util.List;
  *
  * @param allowed how many loads the process may run at once; any excess loads may finish
  * @param permits the size of the limit in effect
- * @param processes how many processes use the limit; 0 if the store does not support load limits
+ * @param processes how many processes use the limit; at least 1
  * @param againMillis the delay after which the reply may change without a notification
  * @param contended whether the process must return unused permits immediately
  * @param foregroundWaiting whether callers are waiting in another process, in which case no refresh

@@ -13,11 +13,8 @@ import dev.paddock.LoadLimitState;
 import dev.paddock.PaddockClosedException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RequestFate;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -161,26 +158,6 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
     pass(700);
     assertLoaded(answers);
     assertThat(source.mostAtOnce).isEqualTo(1);
-  }
-
-  @Test
-  void storeWithoutPermitSupport_appliesTheLoadLimitPerProcess_andReportsItAsUnsupported() {
-    fleet.storeWrapper =
-        store ->
-            (FillStore)
-                Proxy.newProxyInstance(
-                    getClass().getClassLoader(),
-                    new Class<?>[] {FillStore.class},
-                    (proxy, method, args) ->
-                        method.getName().endsWith("Permits")
-                            ? InvocationHandler.invokeDefault(proxy, method, args)
-                            : method.invoke(store, args));
-    Node a = node("a", 2);
-    List<Answer> answers = cold(a, 4);
-    pass(500);
-    assertLoaded(answers);
-    assertThat(source.mostAtOnce).isEqualTo(2);
-    assertThat(a.paddock.problems()).singleElement().asString().contains("not supported");
   }
 
   @Test

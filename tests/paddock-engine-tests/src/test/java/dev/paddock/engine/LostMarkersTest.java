@@ -4,15 +4,20 @@
  */
 package dev.paddock.engine;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheBuilder;
 import dev.paddock.CacheEvent;
+import dev.paddock.Codecs;
+import dev.paddock.Paddock;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
+import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RequestFate;
 import java.lang.reflect.Proxy;
@@ -20,7 +25,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -84,8 +91,32 @@ final class LostMarkersTest {
     return node;
   }
 
-  private Node unversioned() {
-    return nodeWith("markers", args -> null);
+  private FillStore openStore() {
+    AtomicReference<FillStore> opened = new AtomicReference<>();
+    fleet.storeWrapper = store -> opened.updateAndGet(unused -> store);
+    node();
+    fleet.storeWrapper = store -> store;
+    return opened.get();
+  }
+
+  /** Stores a value in the format without marker versions, which creates no markers either. */
+  private void putUnversioned(String key, String tag) {
+    FillStore store = openStore();
+    StoreKey target = StoreKey.of("c:" + key);
+    long now = store.nowMillis(target);
+    StoredEntry entry =
+        new StoredEntry(
+            false,
+            false,
+            now + MONTH.toMillis(),
+            now,
+            0,
+            StoredEntry.NO_EPOCH,
+            0,
+            Codecs.string().schemaVersion(),
+            List.of(tag),
+            "put".getBytes(UTF_8));
+    fleet.env.await(store.put(target, entry, MONTH.toMillis(), 1_000), SECOND);
   }
 
   private Answer load(Node node, String key) {
@@ -245,14 +276,12 @@ final class LostMarkersTest {
 
   @Test
   void valuesInTheOldFormat_stayReadableUntilTheirTagIsInvalidated() {
-    Node old = unversioned();
-    put(old, "r", "red");
-    put(old, "b", "blue");
+    putUnversioned("r", "red");
+    putUnversioned("b", "blue");
     Node a = node();
     assertThat(a.lookup("r").value()).isEqualTo("put");
     load(a, "k");
     assertThat(a.lookup("r").value()).isEqualTo("put");
-    assertThat(old.lookup("k").value()).isEqualTo("v1");
 
     invalidate(a, TAG);
     lose(TAG);
@@ -268,7 +297,7 @@ final class LostMarkersTest {
     Node a = node();
     invalidate(a, TAG);
     fleet.advance(SECOND);
-    put(unversioned(), "k", "red");
+    putUnversioned("k", "red");
     assertThat(a.lookup("k").value()).isEqualTo("put");
 
     invalidate(node(), TAG);
@@ -290,13 +319,29 @@ final class LostMarkersTest {
   }
 
   @Test
-  void storeWithUnversionedTagRecords_invalidatedLongLivedValue_isStillAMissDaysLater() {
-    Node a = unversioned();
-    put(a, "k", "red");
-    invalidate(a, TAG);
-    fleet.advance(Duration.ofDays(3));
+  void tagInvalidatedBeforeTheFirstConnect_isLogged_soItsLossIsNoticed() {
+    putUnversioned("k", "red");
+    AtomicReference<FillStore> reachable = new AtomicReference<>();
+    Paddock late =
+        Paddock.newBuilder()
+            .environment(fleet.env)
+            .closeOnShutdown(false)
+            .startWithoutStore(true)
+            .store(
+                (env, options) ->
+                    Optional.ofNullable(reachable.get())
+                        .orElseThrow(() -> StoreFailures.noEffect("unreachable")))
+            .build();
+    var unsent = late.cache("c", Codecs.string()).tagLag(lag).build().invalidateTagAsync("red");
+    fleet.advance(SECOND);
+    assertThat(unsent).isCompletedExceptionally();
+    assertThat(node().lookup("k").value()).isEqualTo("put");
 
-    assertThat(unversioned().lookup("k").isMissing()).isTrue();
+    reachable.set(openStore());
+    fleet.advance(Duration.ofSeconds(10));
+    lose(TAG);
+
+    assertThat(node().lookup("k").isMissing()).isTrue();
   }
 
   @ParameterizedTest

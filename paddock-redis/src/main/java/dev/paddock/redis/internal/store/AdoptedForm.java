@@ -8,7 +8,6 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
@@ -68,15 +67,7 @@ public final class AdoptedForm {
    */
   public static StoreFactory over(StoreFactory factory) {
     requireNonNull(factory, "factory");
-    return (environment, options) -> {
-      FillStore store = factory.open(environment, options);
-      if (store instanceof RedisFillStore redis) {
-        return redis.adopted();
-      }
-      store.close();
-      throw new IllegalArgumentException(
-          "adopted values need a RedisFillStore, not " + store.getClass().getName());
-    };
+    return (environment, options) -> factory.open(environment, options).adopted();
   }
 
   /**

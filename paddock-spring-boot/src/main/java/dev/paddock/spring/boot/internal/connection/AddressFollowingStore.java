@@ -31,8 +31,7 @@ final class AddressFollowingStore {
   private final AtomicReference<CompletableFuture<FillStore>> factoryStore =
       new AtomicReference<>(CompletableFuture.failedFuture(new IllegalStateException("not open")));
   private final FillStore adoptedStoreProxy = newProxy(FillStore.class, FillStore::adopted);
-  private final MarkerStore markerStoreProxy =
-      newProxy(MarkerStore.class, store -> requireNonNull(store.markers()));
+  private final MarkerStore markerStoreProxy = newProxy(MarkerStore.class, FillStore::markers);
   private volatile boolean closed;
 
   private AddressFollowingStore(
@@ -66,7 +65,7 @@ final class AddressFollowingStore {
       case "equals" -> proxy == args[0];
       case "hashCode" -> System.identityHashCode(proxy);
       case "adopted" -> adoptedStoreProxy;
-      case "markers" -> adoptedStoreProxy.equals(proxy) ? null : markerStoreProxy;
+      case "markers" -> markerStoreProxy;
       case "close" -> {
         closed = true;
         originalStore.close();
@@ -92,12 +91,19 @@ final class AddressFollowingStore {
     }
     FillStore store =
         latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
-    // A synchronous method cannot wait for the new store to open. Meanwhile, use the interface's
-    // default implementation. Methods that have no default only read the clock or subscribe, so the
-    // old store can serve them.
-    return store.equals(originalStore) && method.isDefault()
-        ? InvocationHandler.invokeDefault(proxy, method, args)
-        : ReflectionUtils.invokeMethod(method, part.apply(store), args);
+    if (!store.equals(originalStore)) {
+      return ReflectionUtils.invokeMethod(method, part.apply(store), args);
+    }
+    // A synchronous method cannot wait for the new store to open. Meanwhile, bulk operations go key
+    // by key, and the old store can still read the clock or subscribe.
+    return switch (method.getName()) {
+      case "shardOf" -> proxy;
+      case "silentNanos" -> Long.MAX_VALUE;
+      default ->
+          method.isDefault()
+              ? InvocationHandler.invokeDefault(proxy, method, args)
+              : ReflectionUtils.invokeMethod(method, part.apply(store), args);
+    };
   }
 
   private CompletableFuture<FillStore> latestOpenAttempt() {
