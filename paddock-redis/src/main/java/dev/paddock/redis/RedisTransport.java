@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects Paddock's Redis stores to a client library. Implement it to use a client other than
- * Lettuce or Jedis. A transport only sends commands. Paddock supplies the scripts, decodes the
+ * Connects Paddock's Redis stores to a client library. Only Paddock's client modules and its test
+ * kit implement it. A transport only sends commands. Paddock supplies the scripts, decodes the
  * replies and handles retries.
  *
  * <p><b>Errors.</b> A stage fails with a {@link RedisReplyException} if the server replied with an
