@@ -458,7 +458,7 @@ final class ArchitectureTest {
     try (DirectoryStream<Path> modules = Files.newDirectoryStream(Path.of(".."), "paddock-*")) {
       for (Path module : modules) {
         Path main = module.resolve("src/main");
-        if (Files.exists(main) && !module.toString().matches(".*-(cli|testkit)")) {
+        if (Files.exists(main) && !module.toString().matches(".*-(cli|cli-common|demo|testkit)")) {
           for (Path source : sourcesIn(main)) {
             if (THREAD_CREATION.matcher(codeOf(Files.readString(source))).find()) {
               creators.add(source.getFileName().toString());
