@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.entry;
 
-
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.protocol.BarrierRequest;
