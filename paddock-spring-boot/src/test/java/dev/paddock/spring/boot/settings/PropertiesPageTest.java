@@ -25,8 +25,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** Checks that the property reference and the IDE metadata match the properties classes. */
@@ -115,38 +113,6 @@ public final class PropertiesPageTest {
         assertThat(String.valueOf(property.get("description"))).as(name).contains("by default");
       }
     }
-  }
-
-  /** Spring's metadata uses the private field's comment, which published Javadoc does not show. */
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "PaddockProperties",
-        "CacheSettings",
-        "NamedCacheSettings",
-        "LeaseSettings",
-        "OutboxSettings",
-        "LoadLimitSettings"
-      })
-  void javadoc_ofEachGetter_repeatsTheDescriptionOfItsField(String type) throws IOException {
-    Path folder =
-        root()
-            .resolve("paddock-spring-boot/src/main/java/dev/paddock/spring/boot/internal/settings");
-    String source =
-        Files.readString(folder.resolve(type + ".java")).replaceAll("\\s+(\\*\\s+)*", " ");
-    List<String> expected =
-        Pattern.compile("/\\*\\* ([^*]+) \\*/ private (?!final)[^=;]* (\\w+)(?: =|;)")
-            .matcher(source)
-            .results()
-            .map(
-                field ->
-                    "/** {@code %s}: %s */ public"
-                        .formatted(
-                            field.group(2).replaceAll("[A-Z]", "-$0").toLowerCase(Locale.ROOT),
-                            field.group(1)))
-            .toList();
-
-    assertThat(expected).isNotEmpty().filteredOn(comment -> !source.contains(comment)).isEmpty();
   }
 
   @SuppressWarnings("unchecked") // The parsed JSON is nested maps and lists.

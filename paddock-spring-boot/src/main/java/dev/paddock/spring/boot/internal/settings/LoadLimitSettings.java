@@ -18,7 +18,6 @@ public final class LoadLimitSettings {
 
   public LoadLimitSettings() {}
 
-  /** {@code permits}: Concurrent loads across all instances: 1 to 1000000, required. */
   public @Nullable Integer getPermits() {
     return permits;
   }
@@ -27,10 +26,6 @@ public final class LoadLimitSettings {
     this.permits = permits;
   }
 
-  /**
-   * {@code lease-time}: When the permits of a dead instance expire: 100 ms to 1 minute, 3s by
-   * default.
-   */
   public @Nullable Duration getLeaseTime() {
     return leaseTime;
   }

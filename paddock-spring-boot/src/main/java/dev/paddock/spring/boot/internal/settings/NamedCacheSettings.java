@@ -14,9 +14,6 @@ public final class NamedCacheSettings extends CacheSettings {
 
   public NamedCacheSettings() {}
 
-  /**
-   * {@code types}: Value types that no method declares, such as com.example.Post: none by default.
-   */
   public List<String> getTypes() {
     return types;
   }

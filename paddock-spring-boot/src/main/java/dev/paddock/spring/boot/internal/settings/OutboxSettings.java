@@ -42,7 +42,6 @@ public final class OutboxSettings {
 
   public OutboxSettings() {}
 
-  /** {@code enabled}: Record evictions in the database transaction: false by default. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -51,7 +50,6 @@ public final class OutboxSettings {
     this.enabled = enabled;
   }
 
-  /** {@code data-source}: DataSource bean name: the only or primary one by default. */
   public @Nullable String getDataSource() {
     return dataSource;
   }
@@ -60,10 +58,6 @@ public final class OutboxSettings {
     this.dataSource = dataSource;
   }
 
-  /**
-   * {@code other-data-sources}: Additional DataSource beans whose transactions also record
-   * evictions: none by default.
-   */
   public List<String> getOtherDataSources() {
     return otherDataSources;
   }
@@ -72,10 +66,6 @@ public final class OutboxSettings {
     this.otherDataSources = List.copyOf(otherDataSources);
   }
 
-  /**
-   * {@code schemas}: Additional schemas, or MySQL databases, whose outbox tables are polled from
-   * startup: none by default.
-   */
   public List<String> getSchemas() {
     return schemas;
   }
@@ -84,7 +74,6 @@ public final class OutboxSettings {
     this.schemas = List.copyOf(schemas);
   }
 
-  /** {@code name}: Name that marks this application's rows: spring.application.name by default. */
   public @Nullable String getName() {
     return name;
   }
@@ -93,7 +82,6 @@ public final class OutboxSettings {
     this.name = name;
   }
 
-  /** {@code table}: Table name: paddock_outbox by default. */
   public @Nullable String getTable() {
     return table;
   }
@@ -102,7 +90,6 @@ public final class OutboxSettings {
     this.table = table;
   }
 
-  /** {@code retention}: How long the rows of delivered evictions are kept: 10m by default. */
   public @Nullable Duration getRetention() {
     return retention;
   }
@@ -111,7 +98,6 @@ public final class OutboxSettings {
     this.retention = retention;
   }
 
-  /** {@code poll-interval}: Time between polls of the outbox table: 500ms by default. */
   public @Nullable Duration getPollInterval() {
     return pollInterval;
   }

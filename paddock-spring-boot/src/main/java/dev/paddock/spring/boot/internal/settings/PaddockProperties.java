@@ -20,11 +20,13 @@ import org.springframework.boot.context.properties.NestedConfigurationProperty;
  * {@link dev.paddock.LeaseOptions} explain the options, but some defaults differ in Spring. An
  * unknown property or an invalid value fails startup.
  *
- * <p>Each getter describes its property, with the range and the default. The properties of caches
- * are in {@link CacheSettings}, and those of locks in {@link LeaseSettings}. A nullable getter
- * returns null if its property is not set, and the default then applies.
+ * <p>Each field's comment describes its property, with the range and the default, and is what an
+ * IDE shows. A nullable getter returns null if its property is not set, and the default then
+ * applies.
  *
- * <p>This class is not thread-safe. It is bound once, at startup.
+ * <p>These classes are mutable beans, and are not thread-safe. Records would not do, because a
+ * Spring Cloud refresh does not rebind them, and Spring Boot 2.7's {@code configprops} endpoint
+ * does not show their values.
  */
 @ConfigurationProperties(prefix = "paddock", ignoreUnknownFields = false)
 public final class PaddockProperties {
@@ -93,7 +95,6 @@ public final class PaddockProperties {
 
   public PaddockProperties() {}
 
-  /** {@code enabled}: Enable Paddock, including its locks, TTLs and outbox: true by default. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -102,7 +103,6 @@ public final class PaddockProperties {
     this.enabled = enabled;
   }
 
-  /** {@code connect-timeout}: Time limit for connecting: 1 ms to 1 day, 10s by default. */
   public @Nullable Duration getConnectTimeout() {
     return connectTimeout;
   }
@@ -111,10 +111,6 @@ public final class PaddockProperties {
     this.connectTimeout = connectTimeout;
   }
 
-  /**
-   * {@code command-timeout}: How long a command waits without progress from Redis: 1 ms to 1 day,
-   * 1s by default.
-   */
   public @Nullable Duration getCommandTimeout() {
     return commandTimeout;
   }
@@ -123,7 +119,6 @@ public final class PaddockProperties {
     this.commandTimeout = commandTimeout;
   }
 
-  /** {@code require-redis}: Fail at startup if Redis is unreachable: false by default. */
   public boolean isRequireRedis() {
     return requireRedis;
   }
@@ -132,10 +127,6 @@ public final class PaddockProperties {
     this.requireRedis = requireRedis;
   }
 
-  /**
-   * {@code report-interval}: How often the report of all caches is logged: 1s or more, never by
-   * default.
-   */
   public @Nullable Duration getReportInterval() {
     return reportInterval;
   }
@@ -144,10 +135,6 @@ public final class PaddockProperties {
     this.reportInterval = reportInterval;
   }
 
-  /**
-   * {@code allow-endpoint-switch}: Let the actuator endpoint switch protection on and off: false by
-   * default.
-   */
   public boolean isAllowEndpointSwitch() {
     return allowEndpointSwitch;
   }
@@ -156,11 +143,6 @@ public final class PaddockProperties {
     this.allowEndpointSwitch = allowEndpointSwitch;
   }
 
-  /**
-   * {@code trusted-advice}: AOP advice classes, and subclasses of a Redis connection factory or
-   * template, that Paddock may bypass: none by default. List only classes that do not change a
-   * command's server, database, key or value.
-   */
   public List<String> getTrustedAdvice() {
     return trustedAdvice;
   }
@@ -169,10 +151,6 @@ public final class PaddockProperties {
     this.trustedAdvice = List.copyOf(trustedAdvice);
   }
 
-  /**
-   * {@code max-concurrent-loads}: Maximum number of concurrent loads per process, over all caches
-   * of the Paddock bean: 1 or more, no limit by default.
-   */
   public @Nullable Integer getMaxConcurrentLoads() {
     return maxConcurrentLoads;
   }
@@ -181,10 +159,6 @@ public final class PaddockProperties {
     this.maxConcurrentLoads = maxConcurrentLoads;
   }
 
-  /**
-   * {@code max-queued-loads}: Maximum number of loads that wait because
-   * paddock.max-concurrent-loads is reached: 0 or more, 10000 by default.
-   */
   public @Nullable Integer getMaxQueuedLoads() {
     return maxQueuedLoads;
   }
@@ -193,10 +167,6 @@ public final class PaddockProperties {
     this.maxQueuedLoads = maxQueuedLoads;
   }
 
-  /**
-   * {@code protect-all}: Protect Cacheable methods from stampedes even without sync = true: true by
-   * default.
-   */
   public boolean isProtectAll() {
     return protectAll;
   }
@@ -205,10 +175,6 @@ public final class PaddockProperties {
     this.protectAll = protectAll;
   }
 
-  /**
-   * {@code json}: Which JSON library encodes values: auto (Jackson 3 on Spring Boot 4, Jackson 2 on
-   * Spring Boot 3), jackson3 or jackson2, auto by default. If only one is present, auto uses it.
-   */
   public Json getJson() {
     return json;
   }
