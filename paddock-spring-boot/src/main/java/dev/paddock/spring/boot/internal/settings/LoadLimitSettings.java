@@ -16,8 +16,6 @@ public final class LoadLimitSettings {
   /** When the permits of a dead instance expire: 100 ms to 1 minute, 3s by default. */
   private @Nullable Duration leaseTime;
 
-  public LoadLimitSettings() {}
-
   public @Nullable Integer getPermits() {
     return permits;
   }

@@ -4,6 +4,9 @@
  */
 package dev.paddock.spring.boot.internal.settings;
 
+import static dev.paddock.spring.boot.internal.settings.CacheProperty.Kind.OWN;
+
+import dev.paddock.spring.boot.internal.settings.CacheProperty.AppliesTo;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,8 +15,7 @@ public final class NamedCacheSettings extends CacheSettings {
   /** Value types that no method declares, such as com.example.Post: none by default. */
   private List<String> types = new ArrayList<>();
 
-  public NamedCacheSettings() {}
-
+  @AppliesTo(OWN)
   public List<String> getTypes() {
     return types;
   }

@@ -40,8 +40,6 @@ public final class OutboxSettings {
   /** Time between polls of the outbox table: 500ms by default. */
   private @Nullable Duration pollInterval;
 
-  public OutboxSettings() {}
-
   public boolean isEnabled() {
     return enabled;
   }

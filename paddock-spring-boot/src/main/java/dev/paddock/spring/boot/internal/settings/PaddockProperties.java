@@ -93,8 +93,6 @@ public final class PaddockProperties {
 
   @NestedConfigurationProperty private final OutboxSettings outbox = new OutboxSettings();
 
-  public PaddockProperties() {}
-
   public boolean isEnabled() {
     return enabled;
   }

@@ -6,8 +6,9 @@
  * Reads the {@code paddock.*} properties, and reports mistakes in them.
  *
  * <ul>
+ *   <li>{@code PaddockProperties} declares the properties. Those of caches are in {@code
+ *       CacheSettings}, which also says which kinds of cache read each of them.
  *   <li>{@code PropertyBinding} and {@code CacheSettingsMap} bind the properties leniently.
- *   <li>{@code CacheProperties} says which kinds of cache read each property.
  *   <li>{@code CacheOptions} and {@code LoadLimits} apply them, or throw an {@code
  *       InvalidPropertyException}.
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which

@@ -7,9 +7,14 @@ package dev.paddock.spring.boot.internal.aot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
+import dev.paddock.CacheBuilder;
+import dev.paddock.CacheConfiguration;
 import dev.paddock.internal.adopt.Protector;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor;
+import dev.paddock.spring.boot.internal.settings.CacheSettings;
+import dev.paddock.spring.boot.internal.settings.NamedCacheSettings;
+import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.io.IOException;
 import java.lang.reflect.Member;
 import java.util.function.Predicate;
@@ -20,6 +25,7 @@ import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.TypeReference;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
+import org.springframework.boot.context.properties.bind.BindableRuntimeHintsRegistrar;
 import org.springframework.cache.interceptor.CacheAspectSupport;
 import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
@@ -62,6 +68,18 @@ final class RuntimeHintsTest {
             RuntimeHintsPredicates.proxies().forInterfaces(Cache.class, Protector.Provider.class))
         .matches(invocationOf(Cache.class, "name"))
         .matches(invocationOf(Protector.Provider.class, "protector"));
+  }
+
+  @Test
+  void nativeImage_canPassCachePropertiesToTheEngine() {
+    // Spring Boot does this for each properties bean.
+    BindableRuntimeHintsRegistrar.forTypes(PaddockProperties.class).registerHints(hints);
+
+    assertThat(hints)
+        .matches(invocationOf(CacheSettings.class, "getMaxWait"))
+        .matches(invocationOf(NamedCacheSettings.class, "getTypes"))
+        .matches(invocationOf(CacheBuilder.class, "maxWait"))
+        .matches(invocationOf(CacheConfiguration.class, "maxWait"));
   }
 
   @Test

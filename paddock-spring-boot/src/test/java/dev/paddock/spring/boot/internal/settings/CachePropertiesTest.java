@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.settings;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codec;
 import dev.paddock.Codecs;
@@ -36,7 +37,7 @@ import org.springframework.core.Conventions;
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
-/** Every cache property that Spring binds has a row in the table, and is read as that row says. */
+/** Every cache property that Spring binds is annotated, and is read as its annotations say. */
 final class CachePropertiesTest {
   private static final Map<Class<?>, List<?>> SAMPLES =
       Map.of(
@@ -51,7 +52,7 @@ final class CachePropertiesTest {
 
   private static InMemoryPaddock memory;
 
-  /** The module's source code, without the two files that only declare the properties. */
+  /** The module's source code, without the files that only declare the properties. */
   private static String code;
 
   @BeforeAll
@@ -64,7 +65,7 @@ final class CachePropertiesTest {
     StringBuilder all = new StringBuilder();
     try (Stream<Path> files = Files.walk(root.resolve("paddock-spring-boot/src/main/java"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        if (!file.endsWith("CacheProperties.java") && !file.endsWith("PaddockProperties.java")) {
+        if (!file.toString().endsWith("CacheSettings.java")) {
           all.append(Files.readString(file));
         }
       }
@@ -82,9 +83,9 @@ final class CachePropertiesTest {
   }
 
   @Test
-  void everyPropertyThatBinds_hasOneRow() {
+  void everyPropertyThatBinds_namesItsKindsOfCache() {
     assertThat(names())
-        .as("the rows of CacheProperties; no cache reads a property that has no row")
+        .as("the getters with @AppliesTo; no cache reads a property that lacks it")
         .containsExactlyInAnyOrderElementsOf(
             Stream.of(BeanUtils.getPropertyDescriptors(NamedCacheSettings.class))
                 .filter(property -> property.getWriteMethod() != null)
@@ -93,48 +94,55 @@ final class CachePropertiesTest {
                 .toList());
   }
 
-  @ParameterizedTest
-  @MethodSource("names")
-  void row_namesTheGetterOfItsProperty(String name) {
-    NamedCacheSettings settings = new NamedCacheSettings();
-    Object value = samples(name).get(0);
+  @Test
+  void effectiveSettings_showTheEnginesValues_underThePropertyNames() {
+    Cache<Object, String> cache =
+        memory
+            .paddock()
+            .cache("shown", Codecs.string())
+            .coolDown(Duration.ofSeconds(7))
+            .maxValueBytes(700)
+            .nearMaxEntries(70)
+            .build();
 
-    set(settings, name, value);
-
-    assertThat(row(name).getter().apply(settings)).isEqualTo(value);
+    assertThat(CacheOptions.effectiveSettings(cache.configuration()))
+        .containsEntry("cool-down", "PT7S")
+        .containsEntry("max-value-size", 700)
+        .containsEntry("near-max-entries", 70L)
+        .containsEntry("always-fresh", false)
+        .containsEntry("lease-time", "measured")
+        .doesNotContainKeys("enabled", "protection");
   }
 
   @ParameterizedTest
   @MethodSource("names")
   void property_reachesTheEngineOfEachKindThatReadsIt_orIsReadByTheModule(String name)
       throws Exception {
-    CacheProperty<?> row = row(name);
-    assertThat(row.readers()).as("the kinds of cache that read %s", name).isNotEmpty();
+    CacheProperty property = requireNonNull(CacheProperties.find(name));
+    assertThat(property.readers()).as("the kinds of cache that read %s", name).isNotEmpty();
     boolean skipsAdoptedEngine =
-        row.traits().contains(Trait.NEAR) || row.traits().contains(Trait.SWITCH);
-    if (row.setter() == null || skipsAdoptedEngine) {
+        property.traits().contains(Trait.NEAR) || property.traits().contains(Trait.SWITCH);
+    if (!property.setsOption() || skipsAdoptedEngine) {
       String getter = "get" + StringUtils.capitalize(Conventions.attributeNameToPropertyName(name));
       assertThat(code.contains("CacheSettings::" + getter) || code.contains("." + getter + "()"))
           .as(
-              "no code calls %s: add setsOption to its row, or read it with CacheOptions.get",
+              "no code calls %s: annotate it with @SetsOption, or read it with CacheOptions.get",
               getter)
           .isTrue();
     }
-    if (row.setter() == null) {
+    if (!property.setsOption()) {
       return;
     }
     boolean forOthers =
-        row.readers().stream().anyMatch(kind -> kind != Kind.OWN) && !skipsAdoptedEngine;
+        property.readers().stream().anyMatch(kind -> kind != Kind.OWN) && !skipsAdoptedEngine;
 
-    assertThat(changesBuilder(name, Kind.OWN, false)).isEqualTo(row.readers().contains(Kind.OWN));
-    assertThat(changesBuilder(name, Kind.OWN, true)).isEqualTo(row.readers().contains(Kind.OWN));
+    assertThat(changesBuilder(name, Kind.OWN, false))
+        .isEqualTo(property.readers().contains(Kind.OWN));
+    assertThat(changesBuilder(name, Kind.OWN, true))
+        .isEqualTo(property.readers().contains(Kind.OWN));
     assertThat(changesBuilder(name, Kind.ADOPTED, false)).isEqualTo(forOthers);
     assertThat(changesBuilder(name, Kind.ADOPTED, true))
-        .isEqualTo(forOthers && !row.traits().contains(Trait.BY_NAME));
-  }
-
-  private static CacheProperty<?> row(String name) {
-    return requireNonNull(CacheProperties.find(name));
+        .isEqualTo(forOthers && !property.traits().contains(Trait.BY_NAME));
   }
 
   private static List<?> samples(String name) {
