@@ -101,6 +101,7 @@ final class SimulationTest {
     "TRAFFIC, 306731371814, 1bf140f9, a waiter with a connection runs its own load under overload",
     "TRAFFIC, 333099880364, de41fe38, a transaction that stops waiting for a commit is no hedge",
     "UPDATES, 52615638772, 5f6216a9, a transaction rejects a value that is stored after its miss",
+    "UPDATES, 316, 382fc48b, a load that shares a confirming lease stores its value first",
     "UPDATES, 56, 6e84c196, a transaction beside another load does not get that load's timeout",
   })
   void simulation_regressionSeed_keepsTheInvariants(
