@@ -89,10 +89,11 @@ final class MarkdownTables {
           .addAll(update.benchmarks());
     }
     benchmarksByMachine.remove(firstMachine);
-    StringBuilder text = new StringBuilder("The benchmarks ran" + firstMachine + ". ");
+    StringBuilder text = new StringBuilder("The benchmarks ran" + firstMachine + ".");
     benchmarksByMachine.forEach(
         (machine, benchmarks) ->
-            text.append(names(benchmarks)).append(" instead ran").append(machine).append(". "));
+            text.append(" However, " + names(benchmarks) + " ran" + machine + "."));
+    text.append("\n\n");
     text.append(
         String.format(
             Locale.ROOT,
@@ -101,7 +102,9 @@ final class MarkdownTables {
             lines.stream().filter(ResultLine::hasVerdict).count()));
     long unresolved = lines.stream().filter(line -> Boolean.FALSE.equals(line.resolved())).count();
     if (unresolved > 0) {
-      text.append(" The samples vary too much to resolve another ").append(unresolved).append('.');
+      text.append(" For another ")
+          .append(unresolved)
+          .append(", the samples vary too much to tell whether the target is met.");
     }
     List<String> unpublished = new ArrayList<>(Benchmark.titles());
     unpublished.removeAll(results.benchmarks());

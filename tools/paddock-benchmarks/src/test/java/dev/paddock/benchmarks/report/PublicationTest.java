@@ -89,7 +89,7 @@ final class PublicationTest {
             "| Spring: hits, 16 threads (`spring`) | 9,481/s | 10,000/s | 0.9481× | ≥0.95× **missed** |",
             "| Lock: acquire and release, uncontended (`lease`) | 1.25 µs | 1 µs | 1.25× | ≤1.25× |",
             "| Java API: hits, against Lettuce's GET (`hit`) | 93/s | 100/s | no measurable difference (0.90-1.10) | unresolved |",
-            "to resolve another 1.");
+            "For another 1, the samples vary too much to tell whether the target is met.");
     assertThat(read(Publication.COMPARISON))
         .contains(
             "| Metric | Paddock | Caffeine | Spring | Spring locking | Redisson | JetCache |",
@@ -234,7 +234,7 @@ final class PublicationTest {
         .doesNotContain("No results")
         .contains(
             "The benchmarks ran on 2 cores (the machine)",
-            "`spring-miss` instead ran on 8 cores (another machine)",
+            "`spring-miss` ran on 8 cores (another machine)",
             "| Spring: misses of a 1 ms method, 16 threads (`spring-miss`) | 7/s | 14/s | 0.50× |  |",
             "| Lock: acquire and release, uncontended (`lease`) | 1.25 µs | 1 µs | 1.25× | ≤1.25× |");
     assertThat(stored()).hasSameSizeAs(complete);
@@ -250,7 +250,7 @@ final class PublicationTest {
     assertThat(publishOnly("fourth", true, Benchmark.HIT, Benchmark.SPRING)).isZero();
 
     assertThat(read(Publication.PERFORMANCE))
-        .contains("`memory`, `hit`, `spring` instead ran on 8 cores")
+        .contains("However, `memory`, `hit`, `spring` ran on 8 cores")
         .containsOnlyOnce("(`hit`) | 7/s")
         .doesNotContain("`fourth`", "dusk");
     assertThat(Results.parse(read(Publication.JSON)).updates())
