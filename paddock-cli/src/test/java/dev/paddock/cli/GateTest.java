@@ -58,6 +58,17 @@ final class GateTest {
   }
 
   @Test
+  void failedBackgroundStep_failsTheRun_andShowsItsOutput() throws Exception {
+    program(".ci/linkage", "");
+    program(".ci/jdk25", "echo does not compile >&2; exit 1");
+
+    assertThat(run(1))
+        .containsOnlyOnce("ran .ci/jdk25")
+        .contains("does not compile", "passed  scripts", "passed  consumer")
+        .endsWith("class:\n  .ci/run --only jdk25\n");
+  }
+
+  @Test
   void fullOption_passesTheStepOn() throws Exception {
     assertThat(run(0, "--full", "--only", "boot")).endsWith("/paddock test --full --only boot\n");
   }
@@ -87,6 +98,7 @@ final class GateTest {
   @Test
   void onlyOption_runsOneStep_andRejectsAnUnknownStep() throws Exception {
     assertThat(run(0, "--only", "consumer")).containsOnlyOnce("ran ").contains(".ci/consumer");
+    assertThat(run(0, "--only", "jdk25")).containsOnlyOnce("ran ").contains(".ci/jdk25");
     assertThat(run(2, "--only", "consume")).contains("Steps: lint").doesNotContain("ran ");
   }
 }
