@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.internal.protocol.MarkerStore;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * A store proxy that follows the connection factory to a new server or database. Other instances
@@ -73,7 +73,7 @@ final class AddressFollowingStore {
       }
       default ->
           closed || !addressChangeDetector.hasAddressChanged()
-              ? ReflectionUtils.invokeMethod(method, part.apply(originalStore), args)
+              ? call(method, part.apply(originalStore), args)
               : invokeOnFactoryStore(part, proxy, method, args);
     };
   }
@@ -84,15 +84,12 @@ final class AddressFollowingStore {
     if (method.getReturnType() == CompletionStage.class) {
       return getOrOpenStore()
           .thenCompose(
-              store ->
-                  (CompletionStage<?>)
-                      requireNonNull(
-                          ReflectionUtils.invokeMethod(method, part.apply(store), args)));
+              store -> (CompletionStage<?>) requireNonNull(call(method, part.apply(store), args)));
     }
     FillStore store =
         latestOpenAttempt().exceptionally(failure -> originalStore).getNow(originalStore);
     if (!store.equals(originalStore)) {
-      return ReflectionUtils.invokeMethod(method, part.apply(store), args);
+      return call(method, part.apply(store), args);
     }
     // A synchronous method cannot wait for the new store to open. Meanwhile, bulk operations go key
     // by key, and the old store can still read the clock or subscribe.
@@ -102,8 +99,25 @@ final class AddressFollowingStore {
       default ->
           method.isDefault()
               ? InvocationHandler.invokeDefault(proxy, method, args)
-              : ReflectionUtils.invokeMethod(method, part.apply(store), args);
+              : call(method, part.apply(store), args);
     };
+  }
+
+  /**
+   * Does not use Spring's {@code ReflectionUtils}, whose module cannot access the store's types.
+   */
+  private static @Nullable Object call(Method method, Object target, Object[] args) {
+    try {
+      return method.invoke(target, args);
+    } catch (InvocationTargetException e) {
+      if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      // No method of a store declares a checked exception.
+      throw (RuntimeException) requireNonNull(e.getCause());
+    } catch (IllegalAccessException e) {
+      throw new LinkageError(e.getMessage(), e);
+    }
   }
 
   private CompletableFuture<FillStore> latestOpenAttempt() {
