@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.advise;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -177,5 +178,13 @@ final class PrometheusScrapeTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new PrometheusScrape(invalid))
         .withMessageStartingWith("line 3 ");
+  }
+
+  @Test
+  void parse_twoWindowsFilesJoined_readsBoth() throws IOException {
+    String file = "\uFEFFpaddock_read_total{cache=\"%s\"} 7\r\n";
+    byte[] joined = (file.replace("%s", "a") + file.replace("%s", "b")).getBytes(UTF_8);
+
+    assertThat(new PrometheusScrape(new ByteArrayInputStream(joined)).readCount("b")).isEqualTo(7);
   }
 }
