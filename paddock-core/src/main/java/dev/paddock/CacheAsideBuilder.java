@@ -140,10 +140,8 @@ public final class CacheAsideBuilder<V> {
     }
     return StoreCacheAside.of(
         new AsideWording()
-            .applyWhileBuilding(
-                () ->
-                    RawValues.build(
-                        cacheBuilder, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),
+            .applyWhileBuilding(() ->
+                RawValues.build(cacheBuilder, requireNonNullElse(confirmLoads, ConfirmLoads.AUTO))),
         codec,
         maxWait != null);
   }

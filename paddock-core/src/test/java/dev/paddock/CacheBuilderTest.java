@@ -741,11 +741,10 @@ final class CacheBuilderTest {
   @Test
   void order_ofOptions_doesNotMatter() {
     assertThat(
-            build(
-                    b ->
-                        b.leaseTime(Duration.ofMinutes(10))
-                            .leaseCap(Duration.ofMinutes(20))
-                            .leaseFloor(Duration.ofMinutes(10)))
+            build(b ->
+                    b.leaseTime(Duration.ofMinutes(10))
+                        .leaseCap(Duration.ofMinutes(20))
+                        .leaseFloor(Duration.ofMinutes(10)))
                 .leaseTime())
         .isEqualTo(Duration.ofMinutes(10));
   }

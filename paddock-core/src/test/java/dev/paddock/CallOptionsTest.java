@@ -50,13 +50,12 @@ final class CallOptionsTest {
     CallOptions<Long, String> options =
         CallOptions.of(
             new CacheBuilderTest.Opened<Long, String>()
-                .build(
-                    builder ->
-                        builder
-                            .maxWait(Duration.ofMillis(7))
-                            .otherwise(FALLBACK)
-                            .alwaysFresh()
-                            .timeToLive(Duration.ofHours(1))));
+                .build(builder ->
+                    builder
+                        .maxWait(Duration.ofMillis(7))
+                        .otherwise(FALLBACK)
+                        .alwaysFresh()
+                        .timeToLive(Duration.ofHours(1))));
 
     assertThat(options.maxWait()).isEqualTo(Duration.ofMillis(7));
     assertThat(options.otherwise()).isSameAs(FALLBACK);

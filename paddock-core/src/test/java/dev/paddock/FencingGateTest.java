@@ -60,15 +60,14 @@ final class FencingGateTest {
 
   @Test
   void writeThatThrows_stillRecordsItsToken_soSmallerTokensAreRejected() {
-    assertThatThrownBy(
-            () ->
-                gate.pass(
-                    "r",
-                    34,
-                    "b",
-                    () -> {
-                      throw new IOException("disk");
-                    }))
+    assertThatThrownBy(() ->
+            gate.pass(
+                "r",
+                34,
+                "b",
+                () -> {
+                  throw new IOException("disk");
+                }))
         .isInstanceOf(IOException.class);
     assertThat(pass(33, "a").accepted()).isFalse();
   }
@@ -79,23 +78,22 @@ final class FencingGateTest {
     CountDownLatch go = new CountDownLatch(1);
     CompletableFuture<FenceOutcome> accepted = new CompletableFuture<>();
     Thread later =
-        new Thread(
-            () -> {
-              try {
-                accepted.complete(
-                    gate.pass(
-                        "r",
-                        34,
-                        "b",
-                        () -> {
-                          writing.countDown();
-                          go.await();
-                          written.add("34b");
-                        }));
-              } catch (InterruptedException e) {
-                accepted.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            accepted.complete(
+                gate.pass(
+                    "r",
+                    34,
+                    "b",
+                    () -> {
+                      writing.countDown();
+                      go.await();
+                      written.add("34b");
+                    }));
+          } catch (InterruptedException e) {
+            accepted.completeExceptionally(e);
+          }
+        });
     later.start();
     writing.await();
     List<FenceOutcome> outcome = new ArrayList<>();

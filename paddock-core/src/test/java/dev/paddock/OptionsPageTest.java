@@ -230,15 +230,13 @@ final class OptionsPageTest {
   void documentedTimeoutDefaults_matchThosePassedToTheStore() throws IOException {
     List<StoreOptions> given = new ArrayList<>();
     assertThatExceptionOfType(StoreException.class)
-        .isThrownBy(
-            () ->
-                Paddock.newBuilder()
-                    .store(
-                        (environment, options) -> {
-                          given.add(options);
-                          throw StoreFailures.noEffect("that was all");
-                        })
-                    .build());
+        .isThrownBy(() ->
+            Paddock.newBuilder()
+                .store((environment, options) -> {
+                  given.add(options);
+                  throw StoreFailures.noEffect("that was all");
+                })
+                .build());
 
     for (Row row : rows()) {
       if (row.option().equals("Paddock.Builder.connectTimeout")) {

@@ -196,11 +196,8 @@ final class TestCommandTest {
     assertThat(Stream.of(leftOut.replace("!", "").split(",", -1)).distinct())
         .hasSize(9)
         .filteredOn(module -> !module.equals("tools/paddock-benchmarks"))
-        .allSatisfy(
-            module ->
-                assertThat(Path.of("..", module, "pom.xml"))
-                    .content()
-                    .contains("<ci.groups>!full<"));
+        .allSatisfy(module ->
+            assertThat(Path.of("..", module, "pom.xml")).content().contains("<ci.groups>!full<"));
 
     assertThat(modulesInLanes("quick")).doesNotContain(leftOut.replace("!", "").split(",", -1));
 
@@ -232,11 +229,9 @@ final class TestCommandTest {
     return Pattern.compile("-pl (\\S+) -am -Dpaddock.selectedOnly=(\\S+)")
         .matcher(String.join("\n", mavenCalls(tier)))
         .results()
-        .flatMap(
-            lane ->
-                Stream.of(lane.group(1).split(",", -1))
-                    .filter(
-                        module -> Files.exists(home.resolve(module + "/target/" + lane.group(2)))))
+        .flatMap(lane ->
+            Stream.of(lane.group(1).split(",", -1))
+                .filter(module -> Files.exists(home.resolve(module + "/target/" + lane.group(2)))))
         .toList();
   }
 
@@ -248,10 +243,9 @@ final class TestCommandTest {
     assertThat(calls.get(0)).doesNotContain("antrun.skip", "main.skip");
     assertThat(calls.subList(1, calls.size()))
         .isNotEmpty()
-        .allSatisfy(
-            lane ->
-                assertThat(lane)
-                    .contains("-Dmaven.antrun.skip", "-Dmaven.main.skip", ".commit=0123abc "));
+        .allSatisfy(lane ->
+            assertThat(lane)
+                .contains("-Dmaven.antrun.skip", "-Dmaven.main.skip", ".commit=0123abc "));
   }
 
   @Test

@@ -67,11 +67,9 @@ public final class EventDispatcher<E> {
   /** Returns whether this thread is inside a listener. Slow, because it walks the stack. */
   public static boolean isInsideListener() {
     return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames
-                    .skip(1)
-                    .anyMatch(
-                        frame -> frame.getClassName().equals(EventDispatcher.class.getName())));
+        .walk(frames ->
+            frames
+                .skip(1)
+                .anyMatch(frame -> frame.getClassName().equals(EventDispatcher.class.getName())));
   }
 }

@@ -66,19 +66,18 @@ public final class LruMap<K, V> {
   /** Stores a value. If the value alone exceeds the maximum weight, removes the key instead. */
   public void put(K key, V value) {
     Object id = identify(key);
-    updateUnderLock(
-        () -> {
-          subtractWeight(entries.remove(id));
-          if (weigher.applyAsInt(value) <= maxWeight) {
-            entries.put(id, value);
-            totalWeight += weigher.applyAsInt(value);
-          }
-          Iterator<V> oldestFirst = entries.values().iterator();
-          while (totalWeight > maxWeight) {
-            subtractWeight(oldestFirst.next());
-            oldestFirst.remove();
-          }
-        });
+    updateUnderLock(() -> {
+      subtractWeight(entries.remove(id));
+      if (weigher.applyAsInt(value) <= maxWeight) {
+        entries.put(id, value);
+        totalWeight += weigher.applyAsInt(value);
+      }
+      Iterator<V> oldestFirst = entries.values().iterator();
+      while (totalWeight > maxWeight) {
+        subtractWeight(oldestFirst.next());
+        oldestFirst.remove();
+      }
+    });
   }
 
   public void remove(K key) {
@@ -89,11 +88,10 @@ public final class LruMap<K, V> {
   }
 
   public void removeIf(Predicate<V> test) {
-    updateUnderLock(
-        () -> {
-          entries.values().removeIf(test);
-          totalWeight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
-        });
+    updateUnderLock(() -> {
+      entries.values().removeIf(test);
+      totalWeight = entries.values().stream().mapToLong(weigher::applyAsInt).sum();
+    });
   }
 
   public void clear() {

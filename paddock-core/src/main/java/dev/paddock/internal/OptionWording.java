@@ -79,10 +79,9 @@ public class OptionWording {
   public final String reword(String text) {
     return TERM_PATTERN
         .matcher(text)
-        .replaceAll(
-            term ->
-                Matcher.quoteReplacement(
-                    Objects.requireNonNullElse(userFacingName(term.group()), term.group())));
+        .replaceAll(term ->
+            Matcher.quoteReplacement(
+                Objects.requireNonNullElse(userFacingName(term.group()), term.group())));
   }
 
   /** Like {@link #reword}, but returns "" if the text names an option that the user cannot set. */

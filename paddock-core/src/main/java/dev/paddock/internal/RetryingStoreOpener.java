@@ -64,18 +64,17 @@ public final class RetryingStoreOpener<S> {
    */
   public void openOnDemand(String outageText) {
     firstAttempt = new CompletableFuture<>();
-    deferredAttempt.set(
-        () -> {
-          try {
-            keepUnlessClosed(openStore.get());
-          } catch (StoreException e) {
-            onFirstFailure(e, outageText);
-          } catch (RuntimeException | Error e) {
-            onFirstFailure(cannotOpenException(e), outageText);
-          } finally {
-            firstAttempt.complete(true);
-          }
-        });
+    deferredAttempt.set(() -> {
+      try {
+        keepUnlessClosed(openStore.get());
+      } catch (StoreException e) {
+        onFirstFailure(e, outageText);
+      } catch (RuntimeException | Error e) {
+        onFirstFailure(cannotOpenException(e), outageText);
+      } finally {
+        firstAttempt.complete(true);
+      }
+    });
   }
 
   /**

@@ -65,15 +65,13 @@ final class WorkerPool implements Executor {
   private void scheduleStallCheck() {
     Runnable oldest = queue.peek();
     if (oldest != null && stallCheckScheduled.compareAndSet(false, true)) {
-      stallCheckScheduler.execute(
-          () -> {
-            stallCheckScheduled.set(false);
-            if (oldest.equals(queue.peek())
-                && workerCount.get() < maxWorkers + MAX_RESERVE_WORKERS) {
-              start(true);
-            }
-            ensureWorker();
-          });
+      stallCheckScheduler.execute(() -> {
+        stallCheckScheduled.set(false);
+        if (oldest.equals(queue.peek()) && workerCount.get() < maxWorkers + MAX_RESERVE_WORKERS) {
+          start(true);
+        }
+        ensureWorker();
+      });
     }
   }
 

@@ -42,14 +42,13 @@ public final class Interleavings {
     List<Thread> threads = new ArrayList<>();
     for (Runnable each : all) {
       threads.add(
-          new Thread(
-              () -> {
-                try {
-                  each.run();
-                } catch (RuntimeException | Error e) {
-                  failure.compareAndSet(null, e);
-                }
-              }));
+          new Thread(() -> {
+            try {
+              each.run();
+            } catch (RuntimeException | Error e) {
+              failure.compareAndSet(null, e);
+            }
+          }));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {

@@ -22,40 +22,36 @@ final class SerialLincheckTest {
 
   @Test
   void taskSubmittedFromATask_runsAfterTheOuterTask() {
-    Interleavings.all(
-        () -> {
-          SerialExecutor serial = serial();
-          List<String> order = new ArrayList<>();
-          AtomicInteger others = new AtomicInteger();
-          Interleavings.atOnce(
-              () ->
-                  serial.execute(
-                      () -> {
-                        serial.execute(() -> order.add("inner"));
-                        order.add("outer");
-                      }),
-              () -> serial.execute(others::incrementAndGet));
-          Interleavings.check(order.equals(List.of("outer", "inner")), "order " + order);
-          Interleavings.check(others.get() == 1, "a turn was lost");
-        });
+    Interleavings.all(() -> {
+      SerialExecutor serial = serial();
+      List<String> order = new ArrayList<>();
+      AtomicInteger others = new AtomicInteger();
+      Interleavings.atOnce(
+          () ->
+              serial.execute(() -> {
+                serial.execute(() -> order.add("inner"));
+                order.add("outer");
+              }),
+          () -> serial.execute(others::incrementAndGet));
+      Interleavings.check(order.equals(List.of("outer", "inner")), "order " + order);
+      Interleavings.check(others.get() == 1, "a turn was lost");
+    });
   }
 
   @Test
   void failingTask_isReported_andOtherTasksStillRun() {
-    Interleavings.all(
-        () -> {
-          AtomicInteger failures = new AtomicInteger();
-          AtomicInteger turns = new AtomicInteger();
-          SerialExecutor serial = new SerialExecutor(error -> failures.incrementAndGet());
-          Interleavings.atOnce(
-              () ->
-                  serial.execute(
-                      () -> {
-                        throw new IllegalStateException("on purpose");
-                      }),
-              () -> serial.execute(turns::incrementAndGet));
-          Interleavings.check(failures.get() == 1 && turns.get() == 1, "a turn was lost");
-        });
+    Interleavings.all(() -> {
+      AtomicInteger failures = new AtomicInteger();
+      AtomicInteger turns = new AtomicInteger();
+      SerialExecutor serial = new SerialExecutor(error -> failures.incrementAndGet());
+      Interleavings.atOnce(
+          () ->
+              serial.execute(() -> {
+                throw new IllegalStateException("on purpose");
+              }),
+          () -> serial.execute(turns::incrementAndGet));
+      Interleavings.check(failures.get() == 1 && turns.get() == 1, "a turn was lost");
+    });
   }
 
   /** A control for the model checker: a check-then-increment race lets two tasks overlap. */
@@ -66,26 +62,24 @@ final class SerialLincheckTest {
     Interleavings.assertFound(
         "two turns at once",
         () ->
-            run(
-                task -> {
-                  queue.add(task);
-                  if (pending.get() != 0) {
-                    return;
-                  }
-                  pending.incrementAndGet();
-                  Runnable next;
-                  while ((next = queue.poll()) != null) {
-                    next.run();
-                  }
-                  pending.decrementAndGet();
-                }));
+            run(task -> {
+              queue.add(task);
+              if (pending.get() != 0) {
+                return;
+              }
+              pending.incrementAndGet();
+              Runnable next;
+              while ((next = queue.poll()) != null) {
+                next.run();
+              }
+              pending.decrementAndGet();
+            }));
   }
 
   private static SerialExecutor serial() {
-    return new SerialExecutor(
-        error -> {
-          throw new AssertionError(error);
-        });
+    return new SerialExecutor(error -> {
+      throw new AssertionError(error);
+    });
   }
 
   private static void run(SerialExecutor serial) {
@@ -106,12 +100,11 @@ final class SerialLincheckTest {
   private static void submit(
       Executor serial, AtomicInteger running, List<Integer> order, int first) {
     for (int number : new int[] {first, first + 1}) {
-      serial.execute(
-          () -> {
-            Interleavings.check(running.getAndIncrement() == 0, "two turns at once");
-            order.add(number);
-            running.decrementAndGet();
-          });
+      serial.execute(() -> {
+        Interleavings.check(running.getAndIncrement() == 0, "two turns at once");
+        order.add(number);
+        running.decrementAndGet();
+      });
     }
   }
 }

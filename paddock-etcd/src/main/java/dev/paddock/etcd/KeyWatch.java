@@ -122,12 +122,11 @@ final class KeyWatch {
     try {
       environment
           .executor()
-          .execute(
-              () -> {
-                if (!isClosed()) {
-                  task.run();
-                }
-              });
+          .execute(() -> {
+            if (!isClosed()) {
+              task.run();
+            }
+          });
     } catch (RejectedExecutionException e) {
       // Drop the event, because the LeaseLock has been closed.
       return;

@@ -69,14 +69,13 @@ final class LoginCoalescer implements ClientInterceptor {
                     next.newCall(
                         method, options.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)),
                 request)
-            .whenComplete(
-                (response, error) -> {
-                  if (error == null) {
-                    responses.onMessage((R) response);
-                  }
-                  responses.onClose(
-                      error == null ? Status.OK : Status.fromThrowable(error), new Metadata());
-                });
+            .whenComplete((response, error) -> {
+              if (error == null) {
+                responses.onMessage((R) response);
+              }
+              responses.onClose(
+                  error == null ? Status.OK : Status.fromThrowable(error), new Metadata());
+            });
       }
 
       @Override

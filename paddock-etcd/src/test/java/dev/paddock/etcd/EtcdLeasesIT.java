@@ -135,12 +135,11 @@ final class EtcdLeasesIT {
 
   @Test
   void connect_unreachableServer_failsWithoutPrintingThePassword() {
-    assertThatThrownBy(
-            () ->
-                LeaseLock.newBuilder()
-                    .store("etcd://user:s3cret@127.0.0.1:1")
-                    .connectTimeout(Duration.ofMillis(500))
-                    .build())
+    assertThatThrownBy(() ->
+            LeaseLock.newBuilder()
+                .store("etcd://user:s3cret@127.0.0.1:1")
+                .connectTimeout(Duration.ofMillis(500))
+                .build())
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("127.0.0.1:1")
         .hasMessageNotContaining("s3cret");
@@ -253,12 +252,11 @@ final class EtcdLeasesIT {
 
       await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () ->
-                  assertThat(events)
-                      .contains(
-                          new LeaseEvent.Lost(
-                              "job", lease.fencingToken(), LeaseEvent.LossReason.TAKEN)));
+          .untilAsserted(() ->
+              assertThat(events)
+                  .contains(
+                      new LeaseEvent.Lost(
+                          "job", lease.fencingToken(), LeaseEvent.LossReason.TAKEN)));
       assertThat(lease.isValid()).isFalse();
       assertThat(lease.release()).isEqualTo(LeaseOutcome.LOST);
     }
@@ -286,23 +284,21 @@ final class EtcdLeasesIT {
 
     await()
         .atMost(LIMIT.multipliedBy(2))
-        .untilAsserted(
-            () ->
-                assertThat(
-                        Thread.getAllStackTraces().keySet().stream()
-                            .filter(thread -> !before.contains(thread))
-                            .map(Thread::getName)
-                            // Ignore the JVM's threads, and gRPC's JVM-wide shared threads.
-                            .filter(
-                                name ->
-                                    !name.startsWith("HttpClient")
-                                        && !name.startsWith("VirtualThread-")
-                                        && !name.startsWith("ForkJoinPool")
-                                        && !name.startsWith("grpc-default-executor")
-                                        && !name.startsWith("CompletableFutureDelayScheduler")
-                                        && !name.startsWith("FailsafeDelayScheduler")
-                                        && !name.startsWith("awaitility"))
-                            .collect(Collectors.toList()))
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(
+                    Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> !before.contains(thread))
+                        .map(Thread::getName)
+                        // Ignore the JVM's threads, and gRPC's JVM-wide shared threads.
+                        .filter(name ->
+                            !name.startsWith("HttpClient")
+                                && !name.startsWith("VirtualThread-")
+                                && !name.startsWith("ForkJoinPool")
+                                && !name.startsWith("grpc-default-executor")
+                                && !name.startsWith("CompletableFutureDelayScheduler")
+                                && !name.startsWith("FailsafeDelayScheduler")
+                                && !name.startsWith("awaitility"))
+                        .collect(Collectors.toList()))
+                .isEmpty());
   }
 }

@@ -115,11 +115,10 @@ final class EtcdLoginIT {
     await()
         .atMost(LIMIT)
         .pollInSameThread()
-        .until(
-            () -> {
-              time.run();
-              return condition.call();
-            });
+        .until(() -> {
+          time.run();
+          return condition.call();
+        });
   }
 
   @ParameterizedTest
@@ -137,9 +136,8 @@ final class EtcdLoginIT {
     long etcdLease = admin.getKVClient().get(KEY).join().getKvs().get(0).getLease();
 
     assertThat(store.release("job", OWNER)).succeedsWithin(LIMIT).isEqualTo(true);
-    runTasksUntil(
-        () ->
-            admin.getLeaseClient().timeToLive(etcdLease, LeaseOption.DEFAULT).join().getTTL() < 0);
+    runTasksUntil(() ->
+        admin.getLeaseClient().timeToLive(etcdLease, LeaseOption.DEFAULT).join().getTTL() < 0);
   }
 
   @Test
@@ -149,11 +147,10 @@ final class EtcdLoginIT {
     runTasksUntil(() -> !signals.isEmpty());
     signals.clear();
 
-    runTasksUntil(
-        () -> {
-          time.advance(Duration.ofSeconds(1));
-          return signals.contains(LossWatch.Signal.SUSPECT);
-        });
+    runTasksUntil(() -> {
+      time.advance(Duration.ofSeconds(1));
+      return signals.contains(LossWatch.Signal.SUSPECT);
+    });
     admin.getKVClient().delete(KEY).join();
     runTasksUntil(() -> signals.contains(LossWatch.Signal.LOST));
   }

@@ -64,10 +64,8 @@ final class EtcdNemesisIT {
       long before = count(LeaseEvent.Extended.class);
       await()
           .atMost(LIMIT)
-          .until(
-              () ->
-                  count(LeaseEvent.Extended.class) > before + 1
-                      || count(LeaseEvent.Lost.class) > 0);
+          .until(() ->
+              count(LeaseEvent.Extended.class) > before + 1 || count(LeaseEvent.Lost.class) > 0);
       // Whether the lease was renewed or lost, no second holder may acquire the lock while the
       // first lease is still valid.
       boolean[] overlap = new boolean[1];

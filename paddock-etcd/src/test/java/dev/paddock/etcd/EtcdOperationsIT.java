@@ -157,15 +157,14 @@ final class EtcdOperationsIT {
           .pollInSameThread()
           .pollInterval(Duration.ofMillis(10))
           .ignoreException(SocketTimeoutException.class)
-          .until(
-              () -> {
-                var unused =
-                    commands.send(
-                        "INSPECT", "job", each -> each.getKVClient().get(LeaseRecord.key("job")));
-                time.advance(Duration.ofSeconds(1));
-                server.accept().close();
-                return connections.incrementAndGet() == 15;
-              });
+          .until(() -> {
+            var unused =
+                commands.send(
+                    "INSPECT", "job", each -> each.getKVClient().get(LeaseRecord.key("job")));
+            time.advance(Duration.ofSeconds(1));
+            server.accept().close();
+            return connections.incrementAndGet() == 15;
+          });
     }
   }
 
@@ -213,11 +212,10 @@ final class EtcdOperationsIT {
       await()
           .atMost(LIMIT)
           .pollInterval(Duration.ofSeconds(1))
-          .until(
-              () -> {
-                System.gc();
-                return owner.get() == null;
-              });
+          .until(() -> {
+            System.gc();
+            return owner.get() == null;
+          });
     }
   }
 
@@ -259,11 +257,10 @@ final class EtcdOperationsIT {
       await()
           .atMost(LIMIT)
           .pollInSameThread()
-          .until(
-              () -> {
-                time.run();
-                return inspection.isDone();
-              });
+          .until(() -> {
+            time.run();
+            return inspection.isDone();
+          });
       assertThat(inspection.join().nodes())
           .singleElement()
           .matches(node -> node.token() == lease.fencingToken())

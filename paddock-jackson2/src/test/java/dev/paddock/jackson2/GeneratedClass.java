@@ -218,14 +218,13 @@ public record GeneratedClass(
   /** Fills in the template for each property. */
   private String each(String template, String separator) {
     return properties.stream()
-        .map(
-            it ->
-                template
-                    .replace("$onField", annotation(it.annotatedOnGetter ? null : it.include))
-                    .replace("$onGetter", annotation(it.annotatedOnGetter ? it.include : null))
-                    .replace("$type", it.type.name)
-                    .replace("$name", it.name)
-                    .replace("$Name", "P" + it.name.substring(1)))
+        .map(it ->
+            template
+                .replace("$onField", annotation(it.annotatedOnGetter ? null : it.include))
+                .replace("$onGetter", annotation(it.annotatedOnGetter ? it.include : null))
+                .replace("$type", it.type.name)
+                .replace("$name", it.name)
+                .replace("$Name", "P" + it.name.substring(1)))
         .collect(joining(separator));
   }
 

@@ -84,11 +84,10 @@ final class JacksonCodecAgainstMapperTest {
           if (Objects.equals(written, readField(property, jacksons))
               && !(written == null && readsOmittedAsZero(jackson, type, property))) {
             assertThat(readField(property, hit))
-                .as(
-                    () ->
-                        "-Dpaddock.values.seed=%d: %s in %s of%n%s"
-                            .formatted(
-                                SEED, property.name(), new String(payload, UTF_8), type.source()))
+                .as(() ->
+                    "-Dpaddock.values.seed=%d: %s in %s of%n%s"
+                        .formatted(
+                            SEED, property.name(), new String(payload, UTF_8), type.source()))
                 .isEqualTo(written);
           }
         }

@@ -228,9 +228,8 @@ final class JacksonCodecRefusalTest {
   @Test
   void payload_nestedTooDeeply_isRefusedWithoutStackOverflow() {
     assertThatExceptionOfType(CodecException.class)
-        .isThrownBy(
-            () ->
-                jackson.of(new TypeReference<List<Whole>>() {}).decode(json("[".repeat(100_000))));
+        .isThrownBy(() ->
+            jackson.of(new TypeReference<List<Whole>>() {}).decode(json("[".repeat(100_000))));
     assertThatExceptionOfType(CodecException.class)
         .isThrownBy(() -> jackson.ofTrees().decode(json("[".repeat(100_000))));
   }

@@ -64,11 +64,10 @@ final class CustomHandlerExecutor {
               new RejectedExecutionException("too many calls are waiting for the customHandler"));
     }
     var unused =
-        call.done.whenComplete(
-            (result, error) -> {
-              limit.cancel();
-              removeFromQueue(call);
-            });
+        call.done.whenComplete((result, error) -> {
+          limit.cancel();
+          removeFromQueue(call);
+        });
     startWaitingCalls();
     return call.done;
   }
@@ -137,11 +136,10 @@ final class CustomHandlerExecutor {
   private void run(Call call) {
     // This also runs on a timeout, so a hung handler stops counting toward MAX_RUNNING_CALLS.
     var unused =
-        call.done.whenComplete(
-            (result, error) -> {
-              freeSlot(call);
-              startWaitingCalls();
-            });
+        call.done.whenComplete((result, error) -> {
+          freeSlot(call);
+          startWaitingCalls();
+        });
     try {
       if (!call.done.isDone()) {
         // Copy the payload, because it is part of a map key and the handler might modify it.

@@ -40,16 +40,15 @@ final class OutageDetector {
       CompletableFuture<Integer> delivery, Supplier<CompletionStage<?>> pingItsServer) {
     long before = successCount.get();
     long beganNanos = env.nanoTime();
-    return delivery.thenApply(
-        confirmed -> {
-          if (confirmed > 0) {
-            recordSuccess();
-          } else if (successCount.get() == before
-              && env.nanoTime() - beganNanos >= SLOW_FAILURE_NANOS) {
-            serverPing = pingItsServer;
-          }
-          return confirmed;
-        });
+    return delivery.thenApply(confirmed -> {
+      if (confirmed > 0) {
+        recordSuccess();
+      } else if (successCount.get() == before
+          && env.nanoTime() - beganNanos >= SLOW_FAILURE_NANOS) {
+        serverPing = pingItsServer;
+      }
+      return confirmed;
+    });
   }
 
   /**
@@ -61,13 +60,12 @@ final class OutageDetector {
     Supplier<CompletionStage<?>> ping = serverPing;
     if (ping != null && probing.compareAndSet(false, true)) {
       ping.get()
-          .whenComplete(
-              (reply, failure) -> {
-                if (failure == null) {
-                  recordSuccess();
-                }
-                probing.set(false);
-              });
+          .whenComplete((reply, failure) -> {
+            if (failure == null) {
+              recordSuccess();
+            }
+            probing.set(false);
+          });
     }
   }
 

@@ -217,21 +217,20 @@ abstract class FencedWritesContract {
     CountDownLatch begun = new CountDownLatch(1);
     CompletableFuture<FenceOutcome> stale = new CompletableFuture<>();
     Thread other =
-        new Thread(
-            () -> {
-              begun.countDown();
-              try {
-                FenceOutcome outcome = write(second, 33, ID_A, "x");
-                // The transaction must still be usable.
-                try (Statement statement = second.createStatement()) {
-                  statement.execute("INSERT INTO board (region, day) VALUES ('us', 2)");
-                }
-                second.commit();
-                stale.complete(outcome);
-              } catch (SQLException | RuntimeException e) {
-                stale.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          begun.countDown();
+          try {
+            FenceOutcome outcome = write(second, 33, ID_A, "x");
+            // The transaction must still be usable.
+            try (Statement statement = second.createStatement()) {
+              statement.execute("INSERT INTO board (region, day) VALUES ('us', 2)");
+            }
+            second.commit();
+            stale.complete(outcome);
+          } catch (SQLException | RuntimeException e) {
+            stale.completeExceptionally(e);
+          }
+        });
     other.start();
     begun.await();
     first.commit();
@@ -316,18 +315,17 @@ abstract class FencedWritesContract {
       CompletableFuture<Void> end = new CompletableFuture<>();
       ends.add(end);
       Thread thread =
-          new Thread(
-              () -> {
-                try (Connection own = connect()) {
-                  for (int i = 0; i < 25; i++) {
-                    long token = i * 4L + number + 1;
-                    write(own, token, ID_A, "t" + token);
-                  }
-                  end.complete(null);
-                } catch (SQLException | RuntimeException e) {
-                  end.completeExceptionally(e);
-                }
-              });
+          new Thread(() -> {
+            try (Connection own = connect()) {
+              for (int i = 0; i < 25; i++) {
+                long token = i * 4L + number + 1;
+                write(own, token, ID_A, "t" + token);
+              }
+              end.complete(null);
+            } catch (SQLException | RuntimeException e) {
+              end.completeExceptionally(e);
+            }
+          });
       threads.add(thread);
       thread.start();
     }
@@ -397,15 +395,14 @@ abstract class FencedWritesContract {
     fences.pass(first, "board", 34, ID_B);
     CompletableFuture<FenceOutcome> stale = new CompletableFuture<>();
     Thread other =
-        new Thread(
-            () -> {
-              try {
-                stale.complete(fences.pass(second, "board", 33, ID_A));
-                second.rollback();
-              } catch (SQLException | RuntimeException e) {
-                stale.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            stale.complete(fences.pass(second, "board", 33, ID_A));
+            second.rollback();
+          } catch (SQLException | RuntimeException e) {
+            stale.completeExceptionally(e);
+          }
+        });
     other.start();
     first.commit();
 

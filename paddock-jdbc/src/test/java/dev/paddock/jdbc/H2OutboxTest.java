@@ -197,13 +197,12 @@ final class H2OutboxTest extends OutboxContract {
         Paddock.newBuilder()
             .environment(time)
             .closeOnShutdown(false)
-            .store(
-                (env, options) ->
-                    OneConnectionPool.replacing(
-                        FillStore.class,
-                        InMemoryPaddock.storeOn(redis, "proxied").open(env, options),
-                        "generation",
-                        () -> completedFuture(new Generation(server.get(), true))))
+            .store((env, options) ->
+                OneConnectionPool.replacing(
+                    FillStore.class,
+                    InMemoryPaddock.storeOn(redis, "proxied").open(env, options),
+                    "generation",
+                    () -> completedFuture(new Generation(server.get(), true))))
             .build();
     Invalidator invalidator = Invalidators.of(proxied);
     Invalidation any = invalidator.ofKey(posts(proxied).build(), "a");
@@ -229,11 +228,10 @@ final class H2OutboxTest extends OutboxContract {
       tx.custom(cache, "sample", Integer.toString(i).getBytes(UTF_8));
     }
     AtomicInteger commands = new AtomicInteger();
-    redis.setInterceptor(
-        request -> {
-          commands.incrementAndGet();
-          return RequestFate.DELIVERED;
-        });
+    redis.setInterceptor(request -> {
+      commands.incrementAndGet();
+      return RequestFate.DELIVERED;
+    });
     assertThat(commit()).isTrue();
     assertThat(handled).hasValue(2 * OutboxStore.BATCH_SIZE);
     assertThat(commands).hasValueBetween(2, 6);

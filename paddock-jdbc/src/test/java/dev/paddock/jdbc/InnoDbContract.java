@@ -58,12 +58,10 @@ abstract class InnoDbContract extends FencedWritesContract {
             "SELECT 1 FROM %s WHERE id = X'%s' FOR UPDATE"
                 .formatted(table, HexFormat.of().formatHex(kept.id())));
         FutureTask<Void> marking =
-            new FutureTask<>(
-                () -> {
-                  store.updateState(
-                      List.of(new byte[16], kept.id()), OutboxRow.REPEATS_FINISHED, 0);
-                  return null;
-                });
+            new FutureTask<>(() -> {
+              store.updateState(List.of(new byte[16], kept.id()), OutboxRow.REPEATS_FINISHED, 0);
+              return null;
+            });
         new Thread(marking).start();
         try {
           // The server refreshes this table only after 100 ms without a reader.

@@ -23,7 +23,8 @@ final class ViewCounts {
       """
       if redis.call('EXISTS', KEYS[1]) == 1 and redis.call('RENAMENX', KEYS[1], KEYS[2]) == 1 then
         redis.call('HSET', KEYS[2], 'id', ARGV[1])
-      end""";
+      end\
+      """;
   static final String DROP =
       "if redis.call('HGET', KEYS[2], 'id') == ARGV[1] then redis.call('DEL', KEYS[2]) end";
   static final FencedRow FLUSHED = FencedRow.in("flushed").key("name").values("batch").build();

@@ -229,11 +229,10 @@ public final class PaddockObservations {
         observation.stop();
         return stage;
       }
-      return stage.whenComplete(
-          (value, error) -> {
-            recordOutcome(observation, value, error);
-            observation.stop();
-          });
+      return stage.whenComplete((value, error) -> {
+        recordOutcome(observation, value, error);
+        observation.stop();
+      });
     } catch (Throwable e) {
       recordOutcome(observation, null, e);
       observation.stop();
@@ -274,11 +273,10 @@ public final class PaddockObservations {
         observation.stop();
         return stage;
       }
-      return stage.whenComplete(
-          (values, error) -> {
-            recordOutcome(observation, values, error);
-            observation.stop();
-          });
+      return stage.whenComplete((values, error) -> {
+        recordOutcome(observation, values, error);
+        observation.stop();
+      });
     } catch (Throwable e) {
       recordOutcome(observation, null, e);
       observation.stop();

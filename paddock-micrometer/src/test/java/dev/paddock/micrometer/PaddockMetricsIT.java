@@ -108,14 +108,13 @@ final class PaddockMetricsIT {
     Cache<String, String> theirs = posts(second);
     CountDownLatch go = new CountDownLatch(1);
     CompletableFuture<String> loading =
-        CompletableFuture.supplyAsync(
-            () ->
-                mine.get(
-                    "k",
-                    key -> {
-                      go.await();
-                      return "v";
-                    }));
+        CompletableFuture.supplyAsync(() ->
+            mine.get(
+                "k",
+                key -> {
+                  go.await();
+                  return "v";
+                }));
     await(() -> assertThat(gauge(here, "paddock.load.active")).isEqualTo(1));
     CompletableFuture<String> waiting = theirs.getAsync("k", key -> "never");
     await(
@@ -133,10 +132,8 @@ final class PaddockMetricsIT {
     assertThat(here.get("paddock.fill.lease.margin").timer().max(TimeUnit.MILLISECONDS))
         .isPositive();
     assertThat(gauge(here, "paddock.load.active")).isZero();
-    await(
-        () ->
-            assertThat(there.get("paddock.wait").tag("end", "answered").timer().count())
-                .isEqualTo(1));
+    await(() ->
+        assertThat(there.get("paddock.wait").tag("end", "answered").timer().count()).isEqualTo(1));
     assertThat(there.get("paddock.load").tag("end", "loaded").timer().count()).isZero();
 
     mine.expire("k");
@@ -172,13 +169,12 @@ final class PaddockMetricsIT {
     assertThat(value).isEqualTo("old");
     assertThat(count(here, "paddock.fill", "outcome", "invalidated")).isEqualTo(1);
     assertThat(count(there, "paddock.invalidation", "kind", "hard")).isEqualTo(1);
-    await(
-        () ->
-            assertThat(
-                    here.get("paddock.fill.lease.lost").counters().stream()
-                        .mapToDouble(each -> each.count())
-                        .sum())
-                .isEqualTo(1));
+    await(() ->
+        assertThat(
+                here.get("paddock.fill.lease.lost").counters().stream()
+                    .mapToDouble(each -> each.count())
+                    .sum())
+            .isEqualTo(1));
     assertThat(here.get("paddock.fill.lease.margin").timer().count()).isEqualTo(1);
   }
 
@@ -202,15 +198,13 @@ final class PaddockMetricsIT {
               .orElseThrow();
       await(() -> assertThat(gauge(registry, "paddock.lease.active")).isEqualTo(1));
       server.console().command("FLUSHALL");
-      await(
-          () ->
-              assertThat(count(registry, "paddock.lease.lost", "reason", "taken", "lease", "job"))
-                  .isEqualTo(1));
+      await(() ->
+          assertThat(count(registry, "paddock.lease.lost", "reason", "taken", "lease", "job"))
+              .isEqualTo(1));
       lease.close();
-      await(
-          () ->
-              assertThat(registry.get("paddock.lease.held").tag("outcome", "lost").timer().count())
-                  .isEqualTo(1));
+      await(() ->
+          assertThat(registry.get("paddock.lease.held").tag("outcome", "lost").timer().count())
+              .isEqualTo(1));
       await(() -> assertThat(gauge(registry, "paddock.lease.active")).isZero());
       assertThat(registry.get("paddock.lease.wait").tag("outcome", "acquired").timer().count())
           .isEqualTo(1);

@@ -66,13 +66,12 @@ final class PaddockMetricsTest {
     sending.run();
     Map<String, Double> changed = new TreeMap<>();
     figures()
-        .forEach(
-            (id, figure) -> {
-              double change = figure - before.getOrDefault(id, 0.0);
-              if (change != 0) {
-                changed.put(id, change);
-              }
-            });
+        .forEach((id, figure) -> {
+          double change = figure - before.getOrDefault(id, 0.0);
+          if (change != 0) {
+            changed.put(id, change);
+          }
+        });
     return changed;
   }
 
@@ -259,13 +258,12 @@ final class PaddockMetricsTest {
         .extracting(name -> registry.get("paddock." + name).gauge().value())
         .containsExactly(2.0, 0.04, 6.0, 16.0);
     assertThat(List.of("delivered", "repeated", "failed"))
-        .extracting(
-            outcome ->
-                registry
-                    .get("paddock.outbox.delivery")
-                    .tag("outcome", outcome)
-                    .functionCounter()
-                    .count())
+        .extracting(outcome ->
+            registry
+                .get("paddock.outbox.delivery")
+                .tag("outcome", outcome)
+                .functionCounter()
+                .count())
         .containsExactly(3.0, 4.0, 5.0);
   }
 

@@ -127,10 +127,9 @@ final class PaddockObservationsTest {
             });
     Loader<String, String> loader =
         Observation.createNotStarted("caller", own)
-            .observe(
-                () ->
-                    PaddockObservations.of(own)
-                        .observed("posts", Loader.<String, String>of(key -> key)));
+            .observe(() ->
+                PaddockObservations.of(own)
+                    .observed("posts", Loader.<String, String>of(key -> key)));
 
     Observation.createNotStarted("other", own)
         .observe(() -> ((WaitObserver) loader).waitBegins().accept(WaitEnd.ANSWERED));
@@ -145,11 +144,10 @@ final class PaddockObservationsTest {
           "secret",
           observations.observed(
               "posts",
-              Loader.of(
-                  key -> {
-                    Observation current = requireNonNull(registry.getCurrentObservation());
-                    return String.valueOf(current.getContextView().getName());
-                  })));
+              Loader.of(key -> {
+                Observation current = requireNonNull(registry.getCurrentObservation());
+                return String.valueOf(current.getContextView().getName());
+              })));
       assertThat(requireNonNull(registry.getCurrentObservation()).getContextView().getName())
           .isEqualTo("request");
     }
@@ -181,16 +179,14 @@ final class PaddockObservationsTest {
   @Test
   void failedLoad_outsideAnyObservation_recordsTheLoadersExceptionWithNoParent() {
     IllegalStateException broken = new IllegalStateException("no database");
-    assertThatThrownBy(
-            () ->
-                posts.get(
-                    "k",
-                    observations.observed(
-                        "posts",
-                        Loader.of(
-                            key -> {
-                              throw broken;
-                            }))))
+    assertThatThrownBy(() ->
+            posts.get(
+                "k",
+                observations.observed(
+                    "posts",
+                    Loader.of(key -> {
+                      throw broken;
+                    }))))
         .isInstanceOf(LoadFailedException.class);
     assertThat(keyValues(only())).containsEntry("end", "failed");
     assertThat(only().getError()).isSameAs(broken);
@@ -202,11 +198,10 @@ final class PaddockObservationsTest {
     CompletableFuture<@Nullable String> stage = new CompletableFuture<>();
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     AsyncLoader<String, String> loader =
-        Loader.async(
-            key -> {
-              begun.complete(true);
-              return stage;
-            });
+        Loader.async(key -> {
+          begun.complete(true);
+          return stage;
+        });
     Loader<String, String> observed = observations.observed("posts", loader);
     assertThat(observed).isInstanceOf(AsyncLoader.class);
     CompletableFuture<String> answer = posts.getAsync("k", observed);
@@ -251,11 +246,10 @@ final class PaddockObservationsTest {
     CompletableFuture<Map<String, String>> stage = new CompletableFuture<>();
     CompletableFuture<Boolean> begun = new CompletableFuture<>();
     BulkLoader<String, String> loader =
-        BulkLoader.async(
-            keys -> {
-              begun.complete(true);
-              return stage;
-            });
+        BulkLoader.async(keys -> {
+          begun.complete(true);
+          return stage;
+        });
     BulkLoader<String, String> observed = observations.observedBulk("posts", loader);
     assertThat(observed).isInstanceOf(AsyncBulkLoader.class);
     CompletableFuture<Map<String, String>> answer = posts.getAllAsync(List.of("a"), observed);
@@ -275,11 +269,10 @@ final class PaddockObservationsTest {
     CompletableFuture<String> first =
         other.getAsync(
             "secret",
-            Loader.async(
-                key -> {
-                  begun.complete(true);
-                  return source;
-                }));
+            Loader.async(key -> {
+              begun.complete(true);
+              return source;
+            }));
     assertThat(begun.get(60, TimeUnit.SECONDS)).isTrue();
     CompletableFuture<String> second;
     try (Observation.Scope scope = request().openScope()) {

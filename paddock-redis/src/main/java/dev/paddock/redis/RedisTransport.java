@@ -58,22 +58,21 @@ public interface RedisTransport {
     for (int i = 0; i < keys; i++) {
       all.add(new CompletableFuture<>());
     }
-    reply.whenComplete(
-        (values, error) -> {
-          Throwable failure = error;
-          if (failure == null && values.size() != keys) {
-            failure =
-                StoreFailures.noEffect(
-                    "MGET of " + keys + " keys returned " + values.size() + " values");
-          }
-          for (int i = 0; i < keys; i++) {
-            if (failure == null) {
-              all.get(i).complete(values.get(i));
-            } else {
-              all.get(i).completeExceptionally(failure);
-            }
-          }
-        });
+    reply.whenComplete((values, error) -> {
+      Throwable failure = error;
+      if (failure == null && values.size() != keys) {
+        failure =
+            StoreFailures.noEffect(
+                "MGET of " + keys + " keys returned " + values.size() + " values");
+      }
+      for (int i = 0; i < keys; i++) {
+        if (failure == null) {
+          all.get(i).complete(values.get(i));
+        } else {
+          all.get(i).completeExceptionally(failure);
+        }
+      }
+    });
     return List.copyOf(all);
   }
 

@@ -333,12 +333,11 @@ final class InMemoryConnection implements RedisTransport {
       simulateDelivery(
           fate,
           () ->
-              runOnExecutor(
-                  () -> {
-                    if (!isClosed()) {
-                      onMessage.accept(message);
-                    }
-                  }));
+              runOnExecutor(() -> {
+                if (!isClosed()) {
+                  onMessage.accept(message);
+                }
+              }));
     }
 
     @Override

@@ -168,23 +168,21 @@ final class LuaInterpreter {
     LuaTable guard = new LuaTable();
     guard.set(
         LuaValue.INDEX,
-        toLuaFunction(
-            lookup -> {
-              LuaValue found = BASE_GLOBALS.get(lookup.arg(2));
-              if (found.isnil()) {
-                throw new LuaError(
-                    "Script attempted to access nonexistent global variable '"
-                        + lookup.arg(2).tojstring()
-                        + "'");
-              }
-              return found;
-            }));
+        toLuaFunction(lookup -> {
+          LuaValue found = BASE_GLOBALS.get(lookup.arg(2));
+          if (found.isnil()) {
+            throw new LuaError(
+                "Script attempted to access nonexistent global variable '"
+                    + lookup.arg(2).tojstring()
+                    + "'");
+          }
+          return found;
+        }));
     guard.set(
         LuaValue.NEWINDEX,
-        toLuaFunction(
-            ignored -> {
-              throw new LuaError("Attempt to modify a readonly table");
-            }));
+        toLuaFunction(ignored -> {
+          throw new LuaError("Attempt to modify a readonly table");
+        }));
     return guard;
   }
 
@@ -210,14 +208,13 @@ final class LuaInterpreter {
     ReadOnlyTable library = new ReadOnlyTable();
     library.set(
         "call",
-        toLuaFunction(
-            args -> {
-              LuaValue reply = executeCommand(args);
-              if (isError(reply)) {
-                throw new LuaError(reply);
-              }
-              return reply;
-            }));
+        toLuaFunction(args -> {
+          LuaValue reply = executeCommand(args);
+          if (isError(reply)) {
+            throw new LuaError(reply);
+          }
+          return reply;
+        }));
     library.set("pcall", toLuaFunction(LuaInterpreter::executeCommand));
     library.set("error_reply", toLuaFunction(args -> newSingleFieldTable(ERROR_FIELD, args)));
     library.set("status_reply", toLuaFunction(args -> newSingleFieldTable(STATUS_FIELD, args)));

@@ -299,17 +299,14 @@ final class RedisKeyspace {
 
   void copyFrom(RedisKeyspace other) {
     entries.clear();
-    other.entries.forEach(
-        (key, entry) -> {
-          // Copy hashes, but share strings and lists, which are never modified in place.
-          StoredValue own =
-              new StoredValue(
-                  entry.value instanceof Map<?, ?>
-                      ? new LinkedHashMap<>(getHash(entry))
-                      : entry.value);
-          own.expiresAtMillis = entry.expiresAtMillis;
-          entries.put(key, own);
-        });
+    other.entries.forEach((key, entry) -> {
+      // Copy hashes, but share strings and lists, which are never modified in place.
+      StoredValue own =
+          new StoredValue(
+              entry.value instanceof Map<?, ?> ? new LinkedHashMap<>(getHash(entry)) : entry.value);
+      own.expiresAtMillis = entry.expiresAtMillis;
+      entries.put(key, own);
+    });
   }
 
   Map<StoreKey, KeyState> snapshot(long nowMillis) {
@@ -348,9 +345,8 @@ final class RedisKeyspace {
     Map<String, String> fields = new LinkedHashMap<>();
     if (entry.value instanceof Map<?, ?>) {
       getHash(entry)
-          .forEach(
-              (field, value) ->
-                  fields.put(new String(field.bytes(), ISO_8859_1), new String(value, ISO_8859_1)));
+          .forEach((field, value) ->
+              fields.put(new String(field.bytes(), ISO_8859_1), new String(value, ISO_8859_1)));
     }
     return new KeyState(
         typeOf(entry),
@@ -634,11 +630,10 @@ final class RedisKeyspace {
     Map<StoreKey, byte[]> hash = space.getHash(call, words[1]);
     List<@Nullable Object> all = mutableListOf();
     if (hash != null) {
-      hash.forEach(
-          (field, value) -> {
-            all.add(field.bytes());
-            all.add(value);
-          });
+      hash.forEach((field, value) -> {
+        all.add(field.bytes());
+        all.add(value);
+      });
     }
     return all;
   }

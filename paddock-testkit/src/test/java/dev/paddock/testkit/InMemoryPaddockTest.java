@@ -67,13 +67,12 @@ final class InMemoryPaddockTest {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(seed)) {
       memory
           .redis()
-          .setInterceptor(
-              request -> {
-                course.append(request.client()).append(' ').append(request.name()).append(' ');
-                request.args().forEach(arg -> course.append(new String(arg, ISO_8859_1)));
-                course.append(memory.environment().elapsedNanos()).append('\n');
-                return RequestFate.DELIVERED.delayed(Duration.ofMillis(3), Duration.ofMillis(2));
-              });
+          .setInterceptor(request -> {
+            course.append(request.client()).append(' ').append(request.name()).append(' ');
+            request.args().forEach(arg -> course.append(new String(arg, ISO_8859_1)));
+            course.append(memory.environment().elapsedNanos()).append('\n');
+            return RequestFate.DELIVERED.delayed(Duration.ofMillis(3), Duration.ofMillis(2));
+          });
       Cache<String, String> first =
           memory.paddock().cache("c", Codecs.string()).loader((String key) -> key).build();
       Cache<String, String> second =
@@ -107,20 +106,16 @@ final class InMemoryPaddockTest {
   void call_bodyThrows_rethrowsTheSameException() {
     try (InMemoryPaddock memory = InMemoryPaddock.virtual(4)) {
       IOException planted = new IOException("planted");
-      assertThatThrownBy(
-              () ->
-                  memory.call(
-                      () -> {
-                        throw planted;
-                      }))
+      assertThatThrownBy(() ->
+              memory.call(() -> {
+                throw planted;
+              }))
           .isSameAs(planted);
       AssertionError error = new AssertionError("planted");
-      assertThatThrownBy(
-              () ->
-                  memory.call(
-                      () -> {
-                        throw error;
-                      }))
+      assertThatThrownBy(() ->
+              memory.call(() -> {
+                throw error;
+              }))
           .isSameAs(error);
     }
   }
@@ -142,11 +137,10 @@ final class InMemoryPaddockTest {
     }
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(Thread.getAllStackTraces().keySet())
-                    .filteredOn(thread -> thread.isAlive() && isTimer(thread))
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(thread -> thread.isAlive() && isTimer(thread))
+                .isEmpty());
   }
 
   private static boolean isTimer(Thread thread) {

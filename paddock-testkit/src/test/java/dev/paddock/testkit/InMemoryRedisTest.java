@@ -172,13 +172,12 @@ final class InMemoryRedisTest {
                 "local e = redis.pcall('GET', KEYS[1]) "
                     + "local ok, text = pcall(redis.call, 'GET', KEYS[1]) "
                     + "return {type(e), e.err, tostring(ok), text}"))
-        .satisfies(
-            reply -> {
-              assertThat(reply.get(0)).isEqualTo("table");
-              assertThat(reply.get(1)).startsWith("WRONGTYPE ");
-              assertThat(reply.get(2)).isEqualTo("false");
-              assertThat(reply.get(3)).startsWith("WRONGTYPE ");
-            });
+        .satisfies(reply -> {
+          assertThat(reply.get(0)).isEqualTo("table");
+          assertThat(reply.get(1)).startsWith("WRONGTYPE ");
+          assertThat(reply.get(2)).isEqualTo("false");
+          assertThat(reply.get(3)).startsWith("WRONGTYPE ");
+        });
   }
 
   @Test
@@ -239,15 +238,14 @@ final class InMemoryRedisTest {
                     ONE_KEY,
                     args),
                 Duration.ZERO))
-        .satisfies(
-            reply -> {
-              assertThat(reply.get(0)).isEqualTo(all);
-              assertThat(new String(reply.get(1), ISO_8859_1))
-                  .isEqualTo("\u00ff\0" + new String(all, ISO_8859_1).substring(128));
-              assertThat(reply.get(2)).isEqualTo(all);
-              assertThat(new String(reply.get(3), ISO_8859_1))
-                  .isEqualTo(new String(all, ISO_8859_1) + "x");
-            });
+        .satisfies(reply -> {
+          assertThat(reply.get(0)).isEqualTo(all);
+          assertThat(new String(reply.get(1), ISO_8859_1))
+              .isEqualTo("\u00ff\0" + new String(all, ISO_8859_1).substring(128));
+          assertThat(reply.get(2)).isEqualTo(all);
+          assertThat(new String(reply.get(3), ISO_8859_1))
+              .isEqualTo(new String(all, ISO_8859_1) + "x");
+        });
     byte[] literal = "return {'\u00e9\u00ff'}".getBytes(ISO_8859_1);
     assertThat(env.await(redis.eval(literal, ONE_KEY, NO_ARGS), Duration.ZERO).get(0))
         .isEqualTo("\u00e9\u00ff".getBytes(ISO_8859_1));
@@ -295,11 +293,10 @@ final class InMemoryRedisTest {
         .asString()
         .startsWith("OOM ");
     assertThat(redis.snapshot().get(StoreKey.of("k")))
-        .satisfies(
-            state -> {
-              assertThat(state.string()).isEqualTo("x");
-              assertThat(state.ttlMillis()).isEqualTo(9000);
-            });
+        .satisfies(state -> {
+          assertThat(state.string()).isEqualTo("x");
+          assertThat(state.ttlMillis()).isEqualTo(9000);
+        });
     assertThat(redis.text("DEL", "k")).isEqualTo("1");
     assertThatThrownBy(() -> redis.command("SET", "k", "v")).hasMessageStartingWith("OOM ");
   }
@@ -427,11 +424,10 @@ final class InMemoryRedisTest {
   @Test
   void interceptor_seesEachRequestsClientScriptKeysAndArguments() {
     List<RedisRequest> seen = new ArrayList<>();
-    redis.setInterceptor(
-        request -> {
-          seen.add(request);
-          return RequestFate.DELIVERED;
-        });
+    redis.setInterceptor(request -> {
+      seen.add(request);
+      return RequestFate.DELIVERED;
+    });
     byte[] script = bytes("-- NAMED\nreturn {}");
     byte[][] args = {bytes("arg")};
     RedisTransport other = redis.connect("other", env);
@@ -439,14 +435,13 @@ final class InMemoryRedisTest {
     env.await(other.evalsha(Sha1.hex(script), ONE_KEY, args), Duration.ZERO);
     assertThat(seen)
         .hasSize(2)
-        .allSatisfy(
-            request -> {
-              assertThat(request.client()).isEqualTo("other");
-              assertThat(request.runs("NAMED")).isTrue();
-              assertThat(request.runs("OTHER")).isFalse();
-              assertThat(request.keys()).containsExactly(KEY);
-              assertThat(request.args()).containsExactly(bytes("arg"));
-            });
+        .allSatisfy(request -> {
+          assertThat(request.client()).isEqualTo("other");
+          assertThat(request.runs("NAMED")).isTrue();
+          assertThat(request.runs("OTHER")).isFalse();
+          assertThat(request.keys()).containsExactly(KEY);
+          assertThat(request.args()).containsExactly(bytes("arg"));
+        });
     assertThat(seen).extracting(RedisRequest::name).containsExactly("EVAL", "EVALSHA");
     assertThat(seen).extracting(RedisRequest::number).containsExactly(1L, 2L);
   }
@@ -456,9 +451,8 @@ final class InMemoryRedisTest {
     AtomicInteger seen = new AtomicInteger();
     redis.subscribe(KEY, message -> seen.incrementAndGet());
     env.run();
-    redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    redis.setInterceptor(request ->
+        request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     redis.command("PUBLISH", "k", "x");
     env.advance(SECOND);
     assertThat(seen).hasValue(0);
@@ -495,15 +489,11 @@ final class InMemoryRedisTest {
   void injectedFault_withContradictorySettings_isRejected() {
     assertThatThrownBy(() -> RequestFate.LOST_REQUEST.repeated(SECOND))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(
-            () ->
-                new RequestFate(
-                    Duration.ZERO, true, null, Duration.ZERO, RequestFate.Answer.FAILURE))
+    assertThatThrownBy(() ->
+            new RequestFate(Duration.ZERO, true, null, Duration.ZERO, RequestFate.Answer.FAILURE))
         .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(
-            () ->
-                new RequestFate(
-                    Duration.ZERO, false, null, Duration.ZERO, RequestFate.Answer.REPLY))
+    assertThatThrownBy(() ->
+            new RequestFate(Duration.ZERO, false, null, Duration.ZERO, RequestFate.Answer.REPLY))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> RequestFate.DELIVERED.delayed(SECOND.negated(), SECOND))
         .isInstanceOf(IllegalArgumentException.class);

@@ -86,15 +86,14 @@ final class MinimumHoldTest {
           locks
               .get(i % processes)
               .tryAcquireAsync("job", LONG.holdAtLeast(Duration.ofMillis(50)))
-              .thenAccept(
-                  lease -> {
-                    starts.add(millis());
-                    env.schedule(
-                        () -> {
-                          var unused = lease.orElseThrow().releaseAsync();
-                        },
-                        20_000_000);
-                  });
+              .thenAccept(lease -> {
+                starts.add(millis());
+                env.schedule(
+                    () -> {
+                      var unused = lease.orElseThrow().releaseAsync();
+                    },
+                    20_000_000);
+              });
     }
 
     fleet.done(CompletableFuture.allOf(calls));

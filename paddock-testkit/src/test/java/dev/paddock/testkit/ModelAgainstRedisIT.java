@@ -55,12 +55,11 @@ final class ModelAgainstRedisIT {
       String actual = run.apply(model);
       history.append('\n').append(words).append(" -> ").append(expected);
       assertThat(actual)
-          .as(
-              () ->
-                  "seed "
-                      + SEED
-                      + ", the last commands: "
-                      + history.substring(Math.max(0, history.length() - 3000)))
+          .as(() ->
+              "seed "
+                  + SEED
+                  + ", the last commands: "
+                  + history.substring(Math.max(0, history.length() - 3000)))
           .isEqualTo(expected);
     }
   }

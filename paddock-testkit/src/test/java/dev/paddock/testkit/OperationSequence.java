@@ -94,12 +94,11 @@ final class OperationSequence {
     model
         .console()
         .snapshot()
-        .forEach(
-            (name, state) -> {
-              if ("E".equals(state.string()) || "S".equals(state.string())) {
-                console("PEXPIRE", name.bytes(), LONG);
-              }
-            });
+        .forEach((name, state) -> {
+          if ("E".equals(state.string()) || "S".equals(state.string())) {
+            console("PEXPIRE", name.bytes(), LONG);
+          }
+        });
   }
 
   private void step() {
@@ -279,16 +278,15 @@ final class OperationSequence {
     model
         .console()
         .snapshot()
-        .forEach(
-            (name, state) -> {
-              KeyState other = onServer.get(name);
-              assertThat(other).as(this::described).isNotNull();
-              if (other != null) {
-                assertThat(state.ttlMillis())
-                    .as(this::described)
-                    .isBetween(other.ttlMillis() - SLACK, other.ttlMillis() + SLACK);
-              }
-            });
+        .forEach((name, state) -> {
+          KeyState other = onServer.get(name);
+          assertThat(other).as(this::described).isNotNull();
+          if (other != null) {
+            assertThat(state.ttlMillis())
+                .as(this::described)
+                .isBetween(other.ttlMillis() - SLACK, other.ttlMillis() + SLACK);
+          }
+        });
   }
 
   /** Returns all keys and their contents, with the time-dependent parts masked. */
@@ -297,35 +295,34 @@ final class OperationSequence {
     harness
         .console()
         .snapshot()
-        .forEach(
-            (name, state) -> {
-              Map<String, String> fields = new TreeMap<>(state.fields());
-              String string = state.string();
-              if (string != null && LEASE_RECORD.matcher(string).matches()) {
-                // Mask the record's time fields, which differ between the model and the real
-                // server.
-                string =
-                    string.substring(0, 41)
-                        + masked(string.substring(41, 49))
-                        + string.substring(49, 61)
-                        + masked(string.substring(61, 77))
-                        + string.substring(77, 95)
-                        + masked(string.substring(95, 111))
-                        + string.substring(111);
-              } else if (string != null && string.length() > 31) {
-                // Mask the soft expiry, which an expire call may have set to the current time.
-                string =
-                    string.substring(0, 15)
-                        + (string.length() < 76
-                            ? string.substring(31)
-                            : string.substring(31, 68)
-                                + masked(string.substring(68, 76))
-                                + string.substring(76));
-              }
-              all.put(
-                  new String(name.bytes(), UTF_8),
-                  state.type() + " " + string + " " + fields + " " + (state.ttlMillis() == -1));
-            });
+        .forEach((name, state) -> {
+          Map<String, String> fields = new TreeMap<>(state.fields());
+          String string = state.string();
+          if (string != null && LEASE_RECORD.matcher(string).matches()) {
+            // Mask the record's time fields, which differ between the model and the real
+            // server.
+            string =
+                string.substring(0, 41)
+                    + masked(string.substring(41, 49))
+                    + string.substring(49, 61)
+                    + masked(string.substring(61, 77))
+                    + string.substring(77, 95)
+                    + masked(string.substring(95, 111))
+                    + string.substring(111);
+          } else if (string != null && string.length() > 31) {
+            // Mask the soft expiry, which an expire call may have set to the current time.
+            string =
+                string.substring(0, 15)
+                    + (string.length() < 76
+                        ? string.substring(31)
+                        : string.substring(31, 68)
+                            + masked(string.substring(68, 76))
+                            + string.substring(76));
+          }
+          all.put(
+              new String(name.bytes(), UTF_8),
+              state.type() + " " + string + " " + fields + " " + (state.ttlMillis() == -1));
+        });
     return all;
   }
 

@@ -44,10 +44,8 @@ final class RedlockLeaseStoreIT extends LeaseStoreTck {
 
   private static List<RedlockNode> nodes() {
     return servers.stream()
-        .map(
-            server ->
-                new RedlockNode(
-                    "127.0.0.1:" + server.port(), new SocketRedisTransport(server.port())))
+        .map(server ->
+            new RedlockNode("127.0.0.1:" + server.port(), new SocketRedisTransport(server.port())))
         .toList();
   }
 

@@ -66,11 +66,10 @@ final class RedlockRulesTest {
       net.add(request -> RequestFate.DELIVERED);
       redlock
           .server(i)
-          .setInterceptor(
-              request -> {
-                seen.add(request);
-                return net.get(index).apply(request);
-              });
+          .setInterceptor(request -> {
+            seen.add(request);
+            return net.get(index).apply(request);
+          });
     }
   }
 
@@ -874,10 +873,9 @@ final class RedlockRulesTest {
   @Test
   void acquire_withALeaseTimeAboveTheConfiguredMaximum_throwsIllegalArgumentException() {
     RedlockLeaseStore store = openNew();
-    assertThatThrownBy(
-            () ->
-                store.acquire(
-                    new LeaseRequest(NAME, owner(), LONGEST.toMillis() + 1, 1_000, Waiting.NOBODY)))
+    assertThatThrownBy(() ->
+            store.acquire(
+                new LeaseRequest(NAME, owner(), LONGEST.toMillis() + 1, 1_000, Waiting.NOBODY)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("the longest lease of this group");
   }

@@ -178,13 +178,12 @@ final class RedlockSimulationTest {
       }
       long before = greatestReturned;
       CompletionStage<Optional<Lease>> asked = lock.tryAcquireAsync(NAME, options);
-      asked.whenComplete(
-          (lease, error) -> {
-            if (lease != null && lease.isPresent()) {
-              onGrant(lease.get(), before);
-            }
-            later(() -> contend(lock, rounds - 1), 400);
-          });
+      asked.whenComplete((lease, error) -> {
+        if (lease != null && lease.isPresent()) {
+          onGrant(lease.get(), before);
+        }
+        later(() -> contend(lock, rounds - 1), 400);
+      });
     }
 
     private void onGrant(Lease lease, long before) {

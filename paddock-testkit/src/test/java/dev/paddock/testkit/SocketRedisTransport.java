@@ -49,12 +49,11 @@ final class SocketRedisTransport implements RedisTransport {
     this.commands = RedisCommands.connect(port, LIMIT);
     this.hints = RedisCommands.connect(port, LIMIT);
     this.worker =
-        Executors.newSingleThreadExecutor(
-            task -> {
-              Thread thread = new Thread(task, "socket-transport");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newSingleThreadExecutor(task -> {
+          Thread thread = new Thread(task, "socket-transport");
+          thread.setDaemon(true);
+          return thread;
+        });
     this.reader = new Thread(this::readHints, "socket-transport-hints");
     this.reader.setDaemon(true);
     this.reader.start();
@@ -111,14 +110,13 @@ final class SocketRedisTransport implements RedisTransport {
       Function<@Nullable Object, T> decode, Object... words) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      worker.execute(
-          () -> {
-            try {
-              result.complete(decode.apply(commands.command(words)));
-            } catch (RedisReplyException | StoreException | ClassCastException e) {
-              result.completeExceptionally(e);
-            }
-          });
+      worker.execute(() -> {
+        try {
+          result.complete(decode.apply(commands.command(words)));
+        } catch (RedisReplyException | StoreException | ClassCastException e) {
+          result.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(StoreFailures.noEffect("closed", e));
     }
@@ -184,12 +182,11 @@ final class SocketRedisTransport implements RedisTransport {
     List<Subscription> all = new ArrayList<>();
     lock.lock();
     try {
-      subscriptions.forEach(
-          (name, each) -> {
-            if (channel == null || channel.equals(name)) {
-              all.addAll(each);
-            }
-          });
+      subscriptions.forEach((name, each) -> {
+        if (channel == null || channel.equals(name)) {
+          all.addAll(each);
+        }
+      });
     } finally {
       lock.unlock();
     }

@@ -28,11 +28,10 @@ final class VirtualEnvironmentTest {
     env.schedule(() -> seen.add("later"), 1);
     env.schedule(() -> seen.add("due"), 0);
     env.executor()
-        .execute(
-            () -> {
-              seen.add("first");
-              env.executor().execute(() -> seen.add("third"));
-            });
+        .execute(() -> {
+          seen.add("first");
+          env.executor().execute(() -> seen.add("third"));
+        });
     env.executor().execute(() -> seen.add("second"));
     assertThat(seen).isEmpty();
     env.run();
@@ -136,10 +135,9 @@ final class VirtualEnvironmentTest {
   @Test
   void run_taskThrows_rethrowsAndKeepsTheRemainingTasks() {
     env.executor()
-        .execute(
-            () -> {
-              throw new IllegalArgumentException("planted");
-            });
+        .execute(() -> {
+          throw new IllegalArgumentException("planted");
+        });
     env.executor().execute(() -> seen.add("next"));
     assertThatThrownBy(env::run).hasMessage("planted");
     env.run();
@@ -195,26 +193,25 @@ final class VirtualEnvironmentTest {
     List<Thread> all = new ArrayList<>();
     for (int i = 0; i < threads; i++) {
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  start.await();
-                } catch (InterruptedException e) {
-                  throw new IllegalStateException(e);
-                }
-                Runnable task =
-                    () -> {
-                      ran.incrementAndGet();
-                      if (Thread.currentThread() != driver) {
-                        elsewhere.incrementAndGet();
-                      }
-                    };
-                for (int n = 0; n < each; n++) {
-                  env.executor().execute(task);
-                  env.schedule(task, 0);
-                  env.schedule(task, 1).cancel();
-                }
-              });
+          new Thread(() -> {
+            try {
+              start.await();
+            } catch (InterruptedException e) {
+              throw new IllegalStateException(e);
+            }
+            Runnable task =
+                () -> {
+                  ran.incrementAndGet();
+                  if (Thread.currentThread() != driver) {
+                    elsewhere.incrementAndGet();
+                  }
+                };
+            for (int n = 0; n < each; n++) {
+              env.executor().execute(task);
+              env.schedule(task, 0);
+              env.schedule(task, 1).cancel();
+            }
+          });
       all.add(thread);
       thread.start();
     }

@@ -36,12 +36,11 @@ final class OrphanedNodeDeleter {
   private void tryDelete() {
     CompletableFuture<Boolean> newRelease = new CompletableFuture<>();
     CompletionStage<Boolean> current = lease.startOrJoinRelease(newRelease);
-    current.whenComplete(
-        (deleted, error) -> {
-          if (error != null) {
-            deleteAfter(RETRY_DELAY_NANOS);
-          }
-        });
+    current.whenComplete((deleted, error) -> {
+      if (error != null) {
+        deleteAfter(RETRY_DELAY_NANOS);
+      }
+    });
     if (current == newRelease) {
       try {
         delete(layout.absolutePath(lease.lockName()), newRelease);

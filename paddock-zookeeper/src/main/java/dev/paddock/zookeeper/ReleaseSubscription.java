@@ -54,23 +54,22 @@ final class ReleaseSubscription implements HintSubscription {
 
   private void setWatch(Session session) {
     CompletionStage<?> setting = session.watch(path, watcher);
-    setting.whenComplete(
-        (stat, error) -> {
-          if (error == null) {
-            onWatchSet(false);
-          } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
-            onWatchSet(true);
-          } else {
-            lock.lock();
-            try {
-              // Forget the session, so that ensureWatching() retries after a reconnect.
-              watchedSession = null;
-            } finally {
-              lock.unlock();
-            }
-            ready.complete(false);
-          }
-        });
+    setting.whenComplete((stat, error) -> {
+      if (error == null) {
+        onWatchSet(false);
+      } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
+        onWatchSet(true);
+      } else {
+        lock.lock();
+        try {
+          // Forget the session, so that ensureWatching() retries after a reconnect.
+          watchedSession = null;
+        } finally {
+          lock.unlock();
+        }
+        ready.complete(false);
+      }
+    });
   }
 
   private void onWatchSet(boolean lockIsFree) {

@@ -95,21 +95,20 @@ final class Session {
       result.completeExceptionally(ZkErrors.storeClosed(operation, path));
       return result;
     }
-    request.send(
-        (code, answered, value) -> {
-          deadline.cancel();
-          KeeperException.Code known = KeeperException.Code.get(code);
-          if (known == KeeperException.Code.OK || known == KeeperException.Code.NONODE) {
-            recordReply(sentNanos);
-          }
-          if (known == KeeperException.Code.OK && value != null) {
-            result.complete(value);
-          } else {
-            result.completeExceptionally(
-                KeeperException.create(
-                    known == null ? KeeperException.Code.SYSTEMERROR : known, answered));
-          }
-        });
+    request.send((code, answered, value) -> {
+      deadline.cancel();
+      KeeperException.Code known = KeeperException.Code.get(code);
+      if (known == KeeperException.Code.OK || known == KeeperException.Code.NONODE) {
+        recordReply(sentNanos);
+      }
+      if (known == KeeperException.Code.OK && value != null) {
+        result.complete(value);
+      } else {
+        result.completeExceptionally(
+            KeeperException.create(
+                known == null ? KeeperException.Code.SYSTEMERROR : known, answered));
+      }
+    });
     return result;
   }
 

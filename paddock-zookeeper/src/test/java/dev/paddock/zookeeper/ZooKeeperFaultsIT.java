@@ -137,12 +137,11 @@ final class ZooKeeperFaultsIT {
 
   @Test
   void connect_unreachableServer_failsWithoutPrintingThePassword() {
-    assertThatThrownBy(
-            () ->
-                LeaseLock.newBuilder()
-                    .store("zookeeper://user:s3cret@127.0.0.1:1")
-                    .connectTimeout(Duration.ofMillis(500))
-                    .build())
+    assertThatThrownBy(() ->
+            LeaseLock.newBuilder()
+                .store("zookeeper://user:s3cret@127.0.0.1:1")
+                .connectTimeout(Duration.ofMillis(500))
+                .build())
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("127.0.0.1:1")
         .hasMessageNotContaining("s3cret");
@@ -151,10 +150,8 @@ final class ZooKeeperFaultsIT {
   @Test
   void leaseTime_longerThanHalfTheSession_isRefused() {
     try (LeaseLock lock = own()) {
-      assertThatThrownBy(
-              () ->
-                  lock.tryAcquire(
-                      "job", LeaseOptions.defaults().leaseTime(Duration.ofMillis(5_001))))
+      assertThatThrownBy(() ->
+              lock.tryAcquire("job", LeaseOptions.defaults().leaseTime(Duration.ofMillis(5_001))))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageContaining("zookeeper");
     }
@@ -237,11 +234,10 @@ final class ZooKeeperFaultsIT {
     await()
         .atMost(LIMIT)
         .ignoreExceptions()
-        .until(
-            () ->
-                client().getZookeeperClient().isConnected()
-                    && client().getZookeeperClient().getZooKeeper().getSessionId() != before
-                    && client().checkExists().forPath("/") != null);
+        .until(() ->
+            client().getZookeeperClient().isConnected()
+                && client().getZookeeperClient().getZooKeeper().getSessionId() != before
+                && client().checkExists().forPath("/") != null);
 
     // The old session's node still exists, because the server does not know that the session ended.
     assertThat(store.extend("job", "a", first.token(), 5_000).toCompletableFuture().join())
@@ -295,12 +291,11 @@ final class ZooKeeperFaultsIT {
       client().delete().forPath(PATH);
       await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () ->
-                  assertThat(events)
-                      .contains(
-                          new LeaseEvent.Lost(
-                              "job", lease.fencingToken(), LeaseEvent.LossReason.TAKEN)));
+          .untilAsserted(() ->
+              assertThat(events)
+                  .contains(
+                      new LeaseEvent.Lost(
+                          "job", lease.fencingToken(), LeaseEvent.LossReason.TAKEN)));
       assertThat(lease.isValid()).isFalse();
     }
   }
@@ -315,14 +310,11 @@ final class ZooKeeperFaultsIT {
 
       await()
           .atMost(LIMIT)
-          .until(
-              () ->
-                  events.stream()
-                      .skip(before)
-                      .anyMatch(
-                          event ->
-                              event instanceof LeaseEvent.Extended
-                                  || event instanceof LeaseEvent.Lost));
+          .until(() ->
+              events.stream()
+                  .skip(before)
+                  .anyMatch(event ->
+                      event instanceof LeaseEvent.Extended || event instanceof LeaseEvent.Lost));
       boolean lost = events.stream().anyMatch(LeaseEvent.Lost.class::isInstance);
       if (!lost) {
         assertThat(client().checkExists().forPath(PATH).getCzxid()).isEqualTo(lease.fencingToken());
@@ -390,20 +382,18 @@ final class ZooKeeperFaultsIT {
 
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () ->
-                assertThat(
-                        Thread.getAllStackTraces().keySet().stream()
-                            .filter(thread -> !before.contains(thread))
-                            .map(Thread::getName)
-                            .filter(
-                                name ->
-                                    !name.startsWith("NIOWorkerThread")
-                                        && !name.startsWith("VirtualThread-")
-                                        && !name.startsWith("ForkJoinPool")
-                                        && !name.startsWith("awaitility"))
-                            .collect(Collectors.toList()))
-                    .isEmpty());
+        .untilAsserted(() ->
+            assertThat(
+                    Thread.getAllStackTraces().keySet().stream()
+                        .filter(thread -> !before.contains(thread))
+                        .map(Thread::getName)
+                        .filter(name ->
+                            !name.startsWith("NIOWorkerThread")
+                                && !name.startsWith("VirtualThread-")
+                                && !name.startsWith("ForkJoinPool")
+                                && !name.startsWith("awaitility"))
+                        .collect(Collectors.toList()))
+                .isEmpty());
   }
 
   @Test

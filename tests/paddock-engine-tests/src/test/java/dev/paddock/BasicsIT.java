@@ -91,12 +91,11 @@ final class BasicsIT {
     List<Future<String>> herd = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
       herd.add(
-          threads.submit(
-              () -> {
-                byte[] price = prices.get(KEY, loader);
-                price[0] = (byte) (price[0] - 10);
-                return "price " + price[0];
-              }));
+          threads.submit(() -> {
+            byte[] price = prices.get(KEY, loader);
+            price[0] = (byte) (price[0] - 10);
+            return "price " + price[0];
+          }));
     }
 
     assertThat(results(herd)).hasSize(8).containsOnly("price 90");
@@ -181,12 +180,11 @@ final class BasicsIT {
         closing(
             Paddock.newBuilder()
                 .store(LettuceRedis.connect(redis.uri()))
-                .listener(
-                    event -> {
-                      if (event instanceof CacheEvent.LeaseContended) {
-                        waiting.incrementAndGet();
-                      }
-                    })
+                .listener(event -> {
+                  if (event instanceof CacheEvent.LeaseContended) {
+                    waiting.incrementAndGet();
+                  }
+                })
                 .build());
     return trending(paddock);
   }
@@ -198,12 +196,11 @@ final class BasicsIT {
         .atMost(LIMIT)
         .pollDelay(Duration.ZERO)
         .ignoreExceptions()
-        .until(
-            () -> {
-              String key = UUID.randomUUID().toString();
-              warmUp.invalidate(key);
-              return warmUp.get(key, same -> same).equals(warmUp.getIfPresent(key));
-            });
+        .until(() -> {
+          String key = UUID.randomUUID().toString();
+          warmUp.invalidate(key);
+          return warmUp.get(key, same -> same).equals(warmUp.getIfPresent(key));
+        });
     return paddock.cache("trending", Codecs.string()).build();
   }
 

@@ -207,12 +207,11 @@ final class ChoosingPageTest {
             .serveStaleFor(Duration.ofMinutes(15))
             .jitter(0)
             .coolDown(Duration.ofSeconds(10))
-            .loader(
-                (String pair, LoadContext<String, Rate> context) -> {
-                  Rate rate = bank.fetch(pair);
-                  context.timeToLive(rate.validFor());
-                  return rate;
-                })
+            .loader((String pair, LoadContext<String, Rate> context) -> {
+              Rate rate = bank.fetch(pair);
+              context.timeToLive(rate.validFor());
+              return rate;
+            })
             .build();
 
     CallOptions<String, Rate> forABooking =

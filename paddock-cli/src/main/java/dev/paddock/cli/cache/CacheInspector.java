@@ -64,12 +64,11 @@ final class CacheInspector implements AutoCloseable {
         Paddock.newBuilder()
             .connectTimeout(timeout)
             .commandTimeout(timeout)
-            .store(
-                (environment, options) -> {
-                  FillStore store = factory.open(environment, options);
-                  opened.set(store);
-                  return store;
-                })
+            .store((environment, options) -> {
+              FillStore store = factory.open(environment, options);
+              opened.set(store);
+              return store;
+            })
             .build();
     return new CacheInspector(
         paddock, requireNonNull(opened.get()), new MasterConnections(address, timeout), timeout);

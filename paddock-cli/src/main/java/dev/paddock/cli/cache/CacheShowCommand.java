@@ -55,34 +55,33 @@ final class CacheShowCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    return options.run(
-        (inspector, terminal) -> {
-          byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
-          ValueView view = inspector.inspect(namespace, CacheInspector.key(namespace, key));
-          ValueView adopted = view.isUnknown() ? inspector.inspectAdopted(namespace, key) : view;
-          String hint = null;
-          if (adopted.isUnknown()) {
-            CacheScanner.Sample sample =
-                inspector
-                    .scanner(options.prefix(), cache)
-                    .sample(null, CacheScanner.QUICK_SCAN_KEYS, terminal);
-            if (sample.hasOnlySpringValues()) {
-              view = adopted;
-            } else if (!sample.hasValues() && sample.complete()) {
-              hint = sample.notFoundHint(cache);
-            }
-          } else if (adopted.entry() == null) {
-            view = adopted;
-          }
-          if (json) {
-            terminal.println(Json.write(view.report()));
-          } else {
-            view.print(terminal);
-            if (hint != null) {
-              terminal.println("  " + hint);
-            }
-          }
-          return view.exitCode();
-        });
+    return options.run((inspector, terminal) -> {
+      byte[] namespace = CacheInspector.namespace(options.prefix(), cache);
+      ValueView view = inspector.inspect(namespace, CacheInspector.key(namespace, key));
+      ValueView adopted = view.isUnknown() ? inspector.inspectAdopted(namespace, key) : view;
+      String hint = null;
+      if (adopted.isUnknown()) {
+        CacheScanner.Sample sample =
+            inspector
+                .scanner(options.prefix(), cache)
+                .sample(null, CacheScanner.QUICK_SCAN_KEYS, terminal);
+        if (sample.hasOnlySpringValues()) {
+          view = adopted;
+        } else if (!sample.hasValues() && sample.complete()) {
+          hint = sample.notFoundHint(cache);
+        }
+      } else if (adopted.entry() == null) {
+        view = adopted;
+      }
+      if (json) {
+        terminal.println(Json.write(view.report()));
+      } else {
+        view.print(terminal);
+        if (hint != null) {
+          terminal.println("  " + hint);
+        }
+      }
+      return view.exitCode();
+    });
   }
 }

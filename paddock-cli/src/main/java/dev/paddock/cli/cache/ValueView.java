@@ -337,17 +337,16 @@ record ValueView(
     } else if (!entry.tags().isEmpty()) {
       printField(terminal, "tags", String.join(", ", entry.tags()));
     }
-    invalidationTimes.forEach(
-        (tag, millis) ->
-            printField(
-                terminal,
-                "barrier",
-                (tag.isEmpty() ? "of all values" : "of the tag " + tag)
-                    + " at "
-                    + Instant.ofEpochMilli(millis)
-                    + (entry.loadStartMillis() <= millis
-                        ? ": the load began before it"
-                        : ": the load began after it")));
+    invalidationTimes.forEach((tag, millis) ->
+        printField(
+            terminal,
+            "barrier",
+            (tag.isEmpty() ? "of all values" : "of the tag " + tag)
+                + " at "
+                + Instant.ofEpochMilli(millis)
+                + (entry.loadStartMillis() <= millis
+                    ? ": the load began before it"
+                    : ": the load began after it")));
   }
 
   private static void printField(Terminal terminal, String name, String text) {

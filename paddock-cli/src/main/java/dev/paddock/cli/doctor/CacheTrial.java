@@ -62,20 +62,18 @@ final class CacheTrial {
         Paddock.newBuilder()
             .connectTimeout(settings.timeout())
             .commandTimeout(settings.timeout())
-            .listener(
-                event -> {
-                  if (event instanceof CacheEvent.StoreFailed failed) {
-                    failures.add(String.valueOf(failed.error().getMessage()));
-                  } else if (event instanceof CacheEvent.NotStored notStored) {
-                    failures.add(notStored.reason());
-                  }
-                })
-            .store(
-                (environment, options) -> {
-                  FillStore store = settings.address().cacheStore().open(environment, options);
-                  opened.complete(store);
-                  return store;
-                })
+            .listener(event -> {
+              if (event instanceof CacheEvent.StoreFailed failed) {
+                failures.add(String.valueOf(failed.error().getMessage()));
+              } else if (event instanceof CacheEvent.NotStored notStored) {
+                failures.add(notStored.reason());
+              }
+            })
+            .store((environment, options) -> {
+              FillStore store = settings.address().cacheStore().open(environment, options);
+              opened.complete(store);
+              return store;
+            })
             .build()) {
       new CacheTrial(trial, paddock, opened.join(), failures, prefix).runSteps(settings.acl());
     } catch (PaddockException | IllegalArgumentException e) {

@@ -179,9 +179,8 @@ final class Doctor {
     // non-voting servers, and the doctor must not change the group.
     boolean degradedRedlock =
         checks.findings().stream()
-            .anyMatch(
-                finding ->
-                    finding.check().equals("redlock") && finding.level() != Finding.Level.OK);
+            .anyMatch(finding ->
+                finding.check().equals("redlock") && finding.level() != Finding.Level.OK);
     if ((settings.usesLeases() || foundLocks()) && !degradedRedlock) {
       var primaries =
           connectedServers.stream()

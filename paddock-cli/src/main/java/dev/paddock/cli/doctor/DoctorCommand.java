@@ -210,11 +210,10 @@ public final class DoctorCommand implements Callable<Integer> {
           .add(finding.node());
     }
     Map<String, List<Finding>> sections = new LinkedHashMap<>();
-    nodes.forEach(
-        (finding, names) ->
-            sections
-                .computeIfAbsent(String.join(", ", names), unused -> new ArrayList<>())
-                .add(finding));
+    nodes.forEach((finding, names) ->
+        sections
+            .computeIfAbsent(String.join(", ", names), unused -> new ArrayList<>())
+            .add(finding));
     return sections;
   }
 
@@ -233,12 +232,11 @@ public final class DoctorCommand implements Callable<Integer> {
                 .map(Feature::option)
                 .collect(Collectors.joining(", ")));
     Map<String, List<Finding>> sections = groupByServer(result.findings());
-    sections.forEach(
-        (nodes, inside) -> {
-          terminal.println("");
-          terminal.printStyled("", "bold", nodes.isEmpty() ? "deployment" : nodes, "");
-          inside.forEach(finding -> print(terminal, finding));
-        });
+    sections.forEach((nodes, inside) -> {
+      terminal.println("");
+      terminal.printStyled("", "bold", nodes.isEmpty() ? "deployment" : nodes, "");
+      inside.forEach(finding -> print(terminal, finding));
+    });
     if (result.reachable()) {
       terminal.println("");
       terminal.println("Minimal ACL (see docs/operations/redis.md#acl):");

@@ -466,12 +466,11 @@ final class ServerChecks {
     StringBuilder text = new StringBuilder();
     keys.countsByRole().entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
-        .forEach(
-            one ->
-                text.append(text.isEmpty() ? "" : ", ")
-                    .append(one.getValue())
-                    .append(' ')
-                    .append(keyLabel(one.getKey(), one.getValue())));
+        .forEach(one ->
+            text.append(text.isEmpty() ? "" : ", ")
+                .append(one.getValue())
+                .append(' ')
+                .append(keyLabel(one.getKey(), one.getValue())));
     String what =
         (text.isEmpty() ? "none of Paddock's own" : text.toString())
             + (keys.complete()

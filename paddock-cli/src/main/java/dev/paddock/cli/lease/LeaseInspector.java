@@ -76,12 +76,11 @@ final class LeaseInspector implements AutoCloseable {
         LeaseLock.newBuilder()
             .connectTimeout(timeout)
             .commandTimeout(timeout)
-            .store(
-                (environment, options) -> {
-                  LeaseStore store = factory.open(environment, options);
-                  opened.set(store);
-                  return store;
-                })
+            .store((environment, options) -> {
+              LeaseStore store = factory.open(environment, options);
+              opened.set(store);
+              return store;
+            })
             .build();
     return new LeaseInspector(
         address,
@@ -100,9 +99,8 @@ final class LeaseInspector implements AutoCloseable {
     }
     return name.chars()
         .filter(Character::isISOControl)
-        .mapToObj(
-            c ->
-                "must have no control characters, has U+%04X %s".formatted(c, Character.getName(c)))
+        .mapToObj(c ->
+            "must have no control characters, has U+%04X %s".formatted(c, Character.getName(c)))
         .findFirst()
         .orElse(null);
   }

@@ -51,30 +51,29 @@ final class LeaseListCommand implements Callable<Integer> {
     if (scanKeys < 1) {
       throw options.usageError("--scan-keys: must be at least 1, is " + scanKeys);
     }
-    return options.run(
-        (inspector, terminal) -> {
-          LeaseInspector.ScanResult found = inspector.scanNames(scanKeys, terminal);
-          List<LeaseView.Report> reports = new ArrayList<>();
-          for (String name : found.names()) {
-            LeaseView view = inspector.inspect(name);
-            // The key of a free lock remains for as long as Redis remembers its last holder.
-            if (!view.redlock() && view.inspection().verdict() == LeaseInspection.Verdict.FREE) {
-              continue;
-            }
-            reports.add(view.report());
-            if (!json) {
-              terminal.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());
-            }
-          }
-          if (json) {
-            terminal.println(Json.write(reports));
-          } else if (reports.isEmpty()) {
-            terminal.println("no leases");
-          }
-          if (!found.complete()) {
-            terminal.printError("not all keys were scanned: raise --scan-keys above " + scanKeys);
-          }
-          return reports.isEmpty() ? ExitCodes.NEGATIVE_RESULT : ExitCodes.OK;
-        });
+    return options.run((inspector, terminal) -> {
+      LeaseInspector.ScanResult found = inspector.scanNames(scanKeys, terminal);
+      List<LeaseView.Report> reports = new ArrayList<>();
+      for (String name : found.names()) {
+        LeaseView view = inspector.inspect(name);
+        // The key of a free lock remains for as long as Redis remembers its last holder.
+        if (!view.redlock() && view.inspection().verdict() == LeaseInspection.Verdict.FREE) {
+          continue;
+        }
+        reports.add(view.report());
+        if (!json) {
+          terminal.println(name + ": " + view.summary() + ", " + view.waitersAndHolders());
+        }
+      }
+      if (json) {
+        terminal.println(Json.write(reports));
+      } else if (reports.isEmpty()) {
+        terminal.println("no leases");
+      }
+      if (!found.complete()) {
+        terminal.printError("not all keys were scanned: raise --scan-keys above " + scanKeys);
+      }
+      return reports.isEmpty() ? ExitCodes.NEGATIVE_RESULT : ExitCodes.OK;
+    });
   }
 }

@@ -57,26 +57,25 @@ final class LeaseShowCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     String lease = options.validateName(name);
-    return options.run(
-        (inspector, terminal) -> {
-          LeaseView view = inspector.inspect(lease);
-          boolean whole = true;
-          if (oldPrimary != null) {
-            try (LeaseInspector old = options.openOldPrimary(oldPrimary)) {
-              view = LeaseInspector.merge(view, old.inspect(lease));
-            } catch (PaddockException e) {
-              whole = false;
-              terminal.printError(
-                  "--old-primary is unreachable, so a second holder is not ruled out: "
-                      + e.getMessage());
-            }
-          }
-          if (json) {
-            terminal.println(Json.write(view.report()));
-          } else {
-            view.print(terminal);
-          }
-          return whole ? view.exitCode() : ExitCodes.UNREACHABLE;
-        });
+    return options.run((inspector, terminal) -> {
+      LeaseView view = inspector.inspect(lease);
+      boolean whole = true;
+      if (oldPrimary != null) {
+        try (LeaseInspector old = options.openOldPrimary(oldPrimary)) {
+          view = LeaseInspector.merge(view, old.inspect(lease));
+        } catch (PaddockException e) {
+          whole = false;
+          terminal.printError(
+              "--old-primary is unreachable, so a second holder is not ruled out: "
+                  + e.getMessage());
+        }
+      }
+      if (json) {
+        terminal.println(Json.write(view.report()));
+      } else {
+        view.print(terminal);
+      }
+      return whole ? view.exitCode() : ExitCodes.UNREACHABLE;
+    });
   }
 }

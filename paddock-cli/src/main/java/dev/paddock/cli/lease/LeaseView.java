@@ -73,15 +73,14 @@ record LeaseView(
         inspection.verdict(),
         waiting,
         inspection.nodes().stream()
-            .map(
-                node ->
-                    new Node(
-                        address(node),
-                        node.owner(),
-                        Long.toString(node.token()),
-                        remainingTimeOn(node).equals(NO_EXPIRY) ? -1 : node.remaining().toMillis(),
-                        node.error(),
-                        node.holder()))
+            .map(node ->
+                new Node(
+                    address(node),
+                    node.owner(),
+                    Long.toString(node.token()),
+                    remainingTimeOn(node).equals(NO_EXPIRY) ? -1 : node.remaining().toMillis(),
+                    node.error(),
+                    node.holder()))
             .toList(),
         atMillis,
         redisKey());

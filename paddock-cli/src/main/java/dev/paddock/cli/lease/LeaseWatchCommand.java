@@ -80,30 +80,29 @@ final class LeaseWatchCommand implements Callable<Integer> {
     if (pollInterval.compareTo(MIN_POLL_INTERVAL) < 0) {
       throw options.usageError("--every: must be at least 10ms");
     }
-    return options.run(
-        (inspector, terminal) -> {
-          PollTimer timer = new PollTimer(duration);
-          String state = "";
-          Duration remaining = Duration.ZERO;
-          do {
-            try {
-              LeaseView view = inspector.inspect(lease);
-              boolean changed = !view.fingerprint().equals(state);
-              boolean extended = !changed && view.remaining().compareTo(remaining) > 0;
-              if (changed || extended) {
-                print(terminal, view, extended);
-              }
-              state = view.fingerprint();
-              remaining = view.remaining();
-            } catch (PaddockException e) {
-              if (!state.equals(e.getMessage())) {
-                terminal.printError(TIME_FORMAT.format(Instant.now()) + "  " + e.getMessage());
-              }
-              state = String.valueOf(e.getMessage());
-            }
-          } while (timer.pause(pollInterval));
-          return ExitCodes.OK;
-        });
+    return options.run((inspector, terminal) -> {
+      PollTimer timer = new PollTimer(duration);
+      String state = "";
+      Duration remaining = Duration.ZERO;
+      do {
+        try {
+          LeaseView view = inspector.inspect(lease);
+          boolean changed = !view.fingerprint().equals(state);
+          boolean extended = !changed && view.remaining().compareTo(remaining) > 0;
+          if (changed || extended) {
+            print(terminal, view, extended);
+          }
+          state = view.fingerprint();
+          remaining = view.remaining();
+        } catch (PaddockException e) {
+          if (!state.equals(e.getMessage())) {
+            terminal.printError(TIME_FORMAT.format(Instant.now()) + "  " + e.getMessage());
+          }
+          state = String.valueOf(e.getMessage());
+        }
+      } while (timer.pause(pollInterval));
+      return ExitCodes.OK;
+    });
   }
 
   private void print(Terminal terminal, LeaseView view, boolean extended) {

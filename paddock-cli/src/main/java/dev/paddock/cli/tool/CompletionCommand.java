@@ -111,19 +111,15 @@ public final class CompletionCommand implements Callable<Integer> {
           spec.commandLine(), "SHELL: must be bash or zsh, is \"" + shell + "\"");
     }
     CommandLine root = spec.root().commandLine();
-    LAUNCHER_OPTIONS.forEach(
-        (name, options) -> {
-          if (!root.getSubcommands().containsKey(name)) {
-            root.addSubcommand(name, CommandSpec.create());
-          }
-          CommandSpec command = requireNonNull(root.getSubcommands().get(name)).getCommandSpec();
-          options.forEach(
-              (option, valued) ->
-                  command.addOption(
-                      OptionSpec.builder(option)
-                          .type(valued ? String.class : boolean.class)
-                          .build()));
-        });
+    LAUNCHER_OPTIONS.forEach((name, options) -> {
+      if (!root.getSubcommands().containsKey(name)) {
+        root.addSubcommand(name, CommandSpec.create());
+      }
+      CommandSpec command = requireNonNull(root.getSubcommands().get(name)).getCommandSpec();
+      options.forEach((option, valued) ->
+          command.addOption(
+              OptionSpec.builder(option).type(valued ? String.class : boolean.class).build()));
+    });
     spec.commandLine().getOut().print(AutoComplete.bash("paddock", root));
     spec.commandLine().getOut().flush();
     return ExitCodes.OK;

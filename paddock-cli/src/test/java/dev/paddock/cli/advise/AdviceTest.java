@@ -154,13 +154,12 @@ final class AdviceTest {
       caches
           .get(process)
           .getAsync("key")
-          .whenComplete(
-              (value, error) -> {
-                if (now() - began > 0.001) {
-                  missedAt.add(began);
-                  waits.add(now() - began);
-                }
-              });
+          .whenComplete((value, error) -> {
+            if (now() - began > 0.001) {
+              missedAt.add(began);
+              waits.add(now() - began);
+            }
+          });
       world.environment().run();
     }
   }

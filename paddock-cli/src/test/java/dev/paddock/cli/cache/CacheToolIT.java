@@ -115,14 +115,13 @@ final class CacheToolIT {
       CountDownLatch loading = new CountDownLatch(1);
       CountDownLatch go = new CountDownLatch(1);
       CompletableFuture<String> load =
-          CompletableFuture.supplyAsync(
-              () ->
-                  posts.get(
-                      "1",
-                      id -> {
-                        loading.countDown();
-                        return go.await(60, TimeUnit.SECONDS) ? "done" : "late";
-                      }));
+          CompletableFuture.supplyAsync(() ->
+              posts.get(
+                  "1",
+                  id -> {
+                    loading.countDown();
+                    return go.await(60, TimeUnit.SECONDS) ? "done" : "late";
+                  }));
       try {
         assertThat(loading.await(60, TimeUnit.SECONDS)).isTrue();
         ValueView.Report report =
@@ -231,14 +230,13 @@ final class CacheToolIT {
       CountDownLatch loading = new CountDownLatch(1);
       CountDownLatch go = new CountDownLatch(1);
       CompletableFuture<String> load =
-          CompletableFuture.supplyAsync(
-              () ->
-                  plain.get(
-                      "slow",
-                      id -> {
-                        loading.countDown();
-                        return go.await(60, TimeUnit.SECONDS) ? "old" : "late";
-                      }));
+          CompletableFuture.supplyAsync(() ->
+              plain.get(
+                  "slow",
+                  id -> {
+                    loading.countDown();
+                    return go.await(60, TimeUnit.SECONDS) ? "old" : "late";
+                  }));
       assertThat(loading.await(60, TimeUnit.SECONDS)).isTrue();
       CacheInvalidateCommand.Report deleted =
           invalidate("posts[2]", "--all", "--delete", "--yes", at[0], at[1]);
@@ -267,17 +265,16 @@ final class CacheToolIT {
       Cache<String, String> posts = posts(paddock);
       AtomicReference<Ran> ran = new AtomicReference<>();
       Thread watching =
-          new Thread(
-              () ->
-                  ran.set(
-                      cache(
-                          "watch",
-                          "posts",
-                          "1",
-                          "--prefix=shop:",
-                          "--redis=" + server.uri(),
-                          "--for=6s",
-                          "--every=20ms")));
+          new Thread(() ->
+              ran.set(
+                  cache(
+                      "watch",
+                      "posts",
+                      "1",
+                      "--prefix=shop:",
+                      "--redis=" + server.uri(),
+                      "--for=6s",
+                      "--every=20ms")));
       watching.start();
       await()
           .atMost(LIMIT)

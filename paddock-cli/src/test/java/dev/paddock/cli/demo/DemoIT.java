@@ -75,13 +75,12 @@ final class DemoIT {
         .extracting(Row::name)
         .containsExactly("unprotected", "plain-del", "token-release");
     assertThat(report.experiments())
-        .allSatisfy(
-            row -> {
-              assertThat(row.processes()).isEqualTo(2);
-              assertThat(row.callers()).isEqualTo(10);
-              assertThat(row.met()).isTrue();
-              assertThat(row.redisCommands()).isPositive();
-            });
+        .allSatisfy(row -> {
+          assertThat(row.processes()).isEqualTo(2);
+          assertThat(row.callers()).isEqualTo(10);
+          assertThat(row.met()).isTrue();
+          assertThat(row.redisCommands()).isPositive();
+        });
     assertThat(report.experiments().get(0).loads()).isBetween(8, 10);
     assertThat(report.experiments().get(1).loads())
         .isGreaterThan(report.experiments().get(2).loads());
@@ -350,10 +349,9 @@ final class DemoIT {
   private void assertNothingButProgress() throws IOException {
     assertThat(DemoJar.errors(folder).lines())
         .isNotEmpty()
-        .allMatch(
-            line ->
-                line.matches(
-                    "Starting (Redis|2 processes)\\.|\\[1/17] unprotected (\\.|\\(\\d+ ms stall\\) )*"));
+        .allMatch(line ->
+            line.matches(
+                "Starting (Redis|2 processes)\\.|\\[1/17] unprotected (\\.|\\(\\d+ ms stall\\) )*"));
     assertThat(folder.resolve("out")).isEmptyFile();
   }
 
@@ -367,11 +365,10 @@ final class DemoIT {
     end.run();
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () -> {
-              assertThat(descendants).noneMatch(ProcessHandle::isAlive);
-              assertThat(process.isAlive()).isFalse();
-            });
+        .untilAsserted(() -> {
+          assertThat(descendants).noneMatch(ProcessHandle::isAlive);
+          assertThat(process.isAlive()).isFalse();
+        });
     return descendants;
   }
 }

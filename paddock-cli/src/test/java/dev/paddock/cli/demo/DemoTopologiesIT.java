@@ -69,12 +69,11 @@ final class DemoTopologiesIT {
     assertAllMet(run, names);
     assertThat(run.err()).contains("Starting Redis: " + topology.description());
     assertThat(run.json().experiments())
-        .allSatisfy(
-            row -> {
-              if (topology != Topology.SENTINEL || !row.name().equals("paddock-failover")) {
-                assertThat(row.redisCommands()).isPositive();
-              }
-            });
+        .allSatisfy(row -> {
+          if (topology != Topology.SENTINEL || !row.name().equals("paddock-failover")) {
+            assertThat(row.redisCommands()).isPositive();
+          }
+        });
   }
 
   @Test

@@ -27,17 +27,15 @@ final class AclTest {
             .toList();
     assertThat(lines).contains("| common | always | `" + Feature.COMMON_RULES + "` |");
     assertThat(lines)
-        .anyMatch(
-            line ->
-                line.startsWith("| spring,near-cache |")
-                    && line.endsWith("`" + Feature.TRACKING_RULES + "` |"));
+        .anyMatch(line ->
+            line.startsWith("| spring,near-cache |")
+                && line.endsWith("`" + Feature.TRACKING_RULES + "` |"));
     for (Feature feature : Feature.values()) {
       assertThat(lines)
           .as(feature.option())
-          .anyMatch(
-              line ->
-                  line.startsWith("| " + feature.option() + " |")
-                      && line.endsWith("`" + feature.rules + "` |"));
+          .anyMatch(line ->
+              line.startsWith("| " + feature.option() + " |")
+                  && line.endsWith("`" + feature.rules + "` |"));
     }
   }
 

@@ -156,10 +156,9 @@ final class DoctorIT {
     claim.claim(job).join().orElseThrow().release();
     await()
         .atMost(LIMIT)
-        .until(
-            () ->
-                lock.inspect("job@tick").join().nodes().stream()
-                    .anyMatch(node -> node.remaining().compareTo(Duration.ofDays(1)) > 0));
+        .until(() ->
+            lock.inspect("job@tick").join().nodes().stream()
+                .anyMatch(node -> node.remaining().compareTo(Duration.ofDays(1)) > 0));
   }
 
   @Test
@@ -239,14 +238,12 @@ final class DoctorIT {
       try {
         await()
             .atMost(LIMIT)
-            .until(
-                () ->
-                    ServerInfo.Replica.parse(
-                                InfoReply.parse(
-                                        servers.primary().console().text("INFO", "replication"))
-                                    .getOrDefault("slave0", ""))
-                            .lagSeconds()
-                        >= 3);
+            .until(() ->
+                ServerInfo.Replica.parse(
+                            InfoReply.parse(servers.primary().console().text("INFO", "replication"))
+                                .getOrDefault("slave0", ""))
+                        .lagSeconds()
+                    >= 3);
         Ran lagging = doctorOf(servers.primary(), "--read-only", "--timeout", "2s");
         assertThat(lagging.out())
             .containsPattern("(warning|FAULT  )  replica       last seen \\d+ s ago")
@@ -339,10 +336,9 @@ final class DoctorIT {
     try (SentinelGroup group = SentinelGroup.start(WELL)) {
       await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () ->
-                  assertThat(doctor("--redis", group.uri(), "--for", "cache").out())
-                      .contains("3 Sentinels monitor the primary", "All is well."));
+          .untilAsserted(() ->
+              assertThat(doctor("--redis", group.uri(), "--for", "cache").out())
+                  .contains("3 Sentinels monitor the primary", "All is well."));
       assertThat(doctor("--redis", group.uri().replace("#mymaster", "#other")).out())
           .contains("it does not monitor a primary named \"other\"");
       assertThat(Ran.run(new LeaseCommand(), "show", "x", "--redis", group.uri()).out())
@@ -440,20 +436,19 @@ final class DoctorIT {
       killed.kill();
       await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () ->
-                  assertThat(
-                          doctor(
-                                  "--redis",
-                                  cluster.uri(),
-                                  "--for",
-                                  "cache",
-                                  "--pings",
-                                  "1",
-                                  "--timeout",
-                                  "1s")
-                              .out())
-                      .contains("the cluster reports it as failed"));
+          .untilAsserted(() ->
+              assertThat(
+                      doctor(
+                              "--redis",
+                              cluster.uri(),
+                              "--for",
+                              "cache",
+                              "--pings",
+                              "1",
+                              "--timeout",
+                              "1s")
+                          .out())
+                  .contains("the cluster reports it as failed"));
       Ran stopped = Ran.run(new LeaseCommand(), "show", "x", "--redis", cluster.uri());
       assertThat(stopped.all()).doesNotContain("Exception");
     }

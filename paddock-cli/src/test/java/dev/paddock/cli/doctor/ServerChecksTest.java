@@ -156,10 +156,8 @@ final class ServerChecksTest {
   }
 
   private static Finding latency(List<Long> pings) {
-    return only(
-        checks ->
-            checks.checkLatency(
-                new ServerInfo("a:1", Map.of(), Map.of(), null, null, pings, null)));
+    return only(checks ->
+        checks.checkLatency(new ServerInfo("a:1", Map.of(), Map.of(), null, null, pings, null)));
   }
 
   @Test
@@ -174,16 +172,15 @@ final class ServerChecksTest {
                         info("aof_enabled", "1", "rdb_last_bgsave_status", "err"))))
         .anyMatch(finding -> finding.level() == Level.FAULT && finding.text().contains("MISCONF"));
     Finding full =
-        only(
-            checks ->
-                checks.checkMemory(
-                    info(
-                        "maxmemory",
-                        "1000000",
-                        "used_memory",
-                        "950000",
-                        "maxmemory_policy",
-                        "noeviction")));
+        only(checks ->
+            checks.checkMemory(
+                info(
+                    "maxmemory",
+                    "1000000",
+                    "used_memory",
+                    "950000",
+                    "maxmemory_policy",
+                    "noeviction")));
     assertThat(full.level()).isEqualTo(Level.WARNING);
     assertThat(full.text()).contains("nearly full");
   }
@@ -281,9 +278,8 @@ final class ServerChecksTest {
 
     assertThat(findings).extracting(Finding::level).containsExactly(Level.FAULT, Level.WARNING);
     assertThat(findings)
-        .allSatisfy(
-            finding ->
-                assertThat(finding.advice()).contains("Only locks are at risk", "--for spring"));
+        .allSatisfy(finding ->
+            assertThat(finding.advice()).contains("Only locks are at risk", "--for spring"));
   }
 
   @Test

@@ -86,11 +86,10 @@ final class LabIT {
 
       await()
           .atMost(LIMIT)
-          .untilAsserted(
-              () -> {
-                assertThat(process.isAlive()).isFalse();
-                assertThat(descendants).noneMatch(ProcessHandle::isAlive);
-              });
+          .untilAsserted(() -> {
+            assertThat(process.isAlive()).isFalse();
+            assertThat(descendants).noneMatch(ProcessHandle::isAlive);
+          });
       assertThat(new String(events.body().readAllBytes(), UTF_8).strip())
           .endsWith("{\"t\":\"closed\"},{\"t\":\"end\"}]");
     } finally {

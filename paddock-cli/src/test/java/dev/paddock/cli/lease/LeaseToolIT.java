@@ -264,9 +264,8 @@ final class LeaseToolIT {
     try (RedisServerProcess server = RedisServerProcess.start();
         LeaseLock lock = LeaseLock.connect(server.uri())) {
       CompletableFuture<Ran> watching =
-          CompletableFuture.supplyAsync(
-              () ->
-                  lease("watch", "w", "--redis=" + server.uri(), "--for", "4s", "--every", "20ms"));
+          CompletableFuture.supplyAsync(() ->
+              lease("watch", "w", "--redis=" + server.uri(), "--for", "4s", "--every", "20ms"));
       // Acquire repeatedly, because the test cannot tell when the watch has started.
       while (!watching.isDone()) {
         try (Lease lease = held(lock, "w")) {

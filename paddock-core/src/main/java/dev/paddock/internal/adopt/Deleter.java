@@ -109,11 +109,10 @@ public interface Deleter {
   default CompletionStage<?> evict(List<KeyRange> keys, boolean marks) {
     return CompletableFuture.allOf(
         keys.stream()
-            .map(
-                key ->
-                    revoke(List.of(key, key.toggleSignalPrefix()))
-                        .thenCompose(revoked -> delete(key.bytes(), null))
-                        .toCompletableFuture())
+            .map(key ->
+                revoke(List.of(key, key.toggleSignalPrefix()))
+                    .thenCompose(revoked -> delete(key.bytes(), null))
+                    .toCompletableFuture())
             .toArray(CompletableFuture[]::new));
   }
 

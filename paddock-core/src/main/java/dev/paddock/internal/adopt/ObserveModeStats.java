@@ -117,15 +117,14 @@ public final class ObserveModeStats {
       var unused =
           completedFuture(true)
               .thenCompose(started -> read.get())
-              .whenComplete(
-                  (found, failure) -> {
-                    if (failure == null) {
-                      recordCheckedLoad(found != null, weight);
-                    } else {
-                      // Pause sampling and hide the failure: the caller never asked for this read.
-                      samplingSuspended = true;
-                    }
-                  });
+              .whenComplete((found, failure) -> {
+                if (failure == null) {
+                  recordCheckedLoad(found != null, weight);
+                } else {
+                  // Pause sampling and hide the failure: the caller never asked for this read.
+                  samplingSuspended = true;
+                }
+              });
     }
   }
 

@@ -93,13 +93,12 @@ final class BatchDelete<V> {
 
   private CompletableFuture<?> startBatch(boolean inTransaction) {
     int from = writes.size();
-    return writer.startBatch(
-        deleter -> {
-          batchAt(from).forEach(key -> writes.add(registerDelete(key, deleter)));
-          return runOnAll(
-              writes.subList(from, writes.size()),
-              inTransaction ? Write::revoke : Write::revokeAndDelete);
-        });
+    return writer.startBatch(deleter -> {
+      batchAt(from).forEach(key -> writes.add(registerDelete(key, deleter)));
+      return runOnAll(
+          writes.subList(from, writes.size()),
+          inTransaction ? Write::revoke : Write::revokeAndDelete);
+    });
   }
 
   private void finishOldestBatch(boolean inTransaction) {

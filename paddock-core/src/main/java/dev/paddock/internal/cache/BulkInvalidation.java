@@ -64,12 +64,11 @@ final class BulkInvalidation {
           awaitFrom(index + 1);
         };
     CompletionStage<Void> all = CompletableFuture.allOf(results.toArray(CompletableFuture[]::new));
-    all.whenComplete(
-        (nothing, failed) -> {
-          if (!engine.execute(next)) {
-            next.run();
-          }
-        });
+    all.whenComplete((nothing, failed) -> {
+      if (!engine.execute(next)) {
+        next.run();
+      }
+    });
   }
 
   private StoreException combinedFailure() {

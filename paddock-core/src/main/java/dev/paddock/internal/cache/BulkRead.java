@@ -345,26 +345,24 @@ final class BulkRead<K, V> {
   <R> CompletableFuture<R> newResultFuture(Function<BulkResult<K, V>, R> mapper) {
     CompletableFuture<R> view = new CompletableFuture<>();
     CompletionStage<BulkResult<K, V>> ended = completion;
-    ended.whenComplete(
-        (result, error) -> {
-          if (error != null) {
-            view.completeExceptionally(error);
-            return;
-          }
-          try {
-            view.complete(mapper.apply(result));
-          } catch (RuntimeException e) {
-            view.completeExceptionally(e);
-          }
-        });
+    ended.whenComplete((result, error) -> {
+      if (error != null) {
+        view.completeExceptionally(error);
+        return;
+      }
+      try {
+        view.complete(mapper.apply(result));
+      } catch (RuntimeException e) {
+        view.completeExceptionally(e);
+      }
+    });
     CompletionStage<R> taken = view;
-    taken.whenComplete(
-        (result, error) -> {
-          if (view.isCancelled()) {
-            completion.cancel(false);
-            abandon();
-          }
-        });
+    taken.whenComplete((result, error) -> {
+      if (view.isCancelled()) {
+        completion.cancel(false);
+        abandon();
+      }
+    });
     return view;
   }
 

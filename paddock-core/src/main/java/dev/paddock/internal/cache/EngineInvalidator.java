@@ -230,15 +230,14 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
     } catch (RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);
     }
-    reply.whenComplete(
-        (value, error) -> {
-          deadline.tryFinish();
-          if (error == null) {
-            result.complete(value);
-          } else {
-            result.completeExceptionally(error);
-          }
-        });
+    reply.whenComplete((value, error) -> {
+      deadline.tryFinish();
+      if (error == null) {
+        result.complete(value);
+      } else {
+        result.completeExceptionally(error);
+      }
+    });
     return result;
   }
 }

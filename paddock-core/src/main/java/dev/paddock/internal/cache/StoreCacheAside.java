@@ -120,13 +120,12 @@ public final class StoreCacheAside<V> implements Deleter {
   @Override
   public CompletionStage<?> checkBeforeClear(KeyRange pattern) {
     return delete(UNUSED_KEY.bytes(), null)
-        .exceptionallyCompose(
-            failure -> {
-              RedisError error = RedisError.of(failure);
-              return error == RedisError.OTHER || error.preventsClear()
-                  ? CompletableFuture.failedFuture(failure)
-                  : CompletableFuture.completedFuture(null);
-            });
+        .exceptionallyCompose(failure -> {
+          RedisError error = RedisError.of(failure);
+          return error == RedisError.OTHER || error.preventsClear()
+              ? CompletableFuture.failedFuture(failure)
+              : CompletableFuture.completedFuture(null);
+        });
   }
 
   /** Revokes leases by invalidating the leased keys, which the caller is about to delete anyway. */
@@ -166,23 +165,19 @@ public final class StoreCacheAside<V> implements Deleter {
       CompletableFuture<@Nullable Void> done) {
     var unused =
         sendCommand("SCAN", pattern, () -> gateway.store().scan(pattern, leasedOnly, cursor))
-            .thenCompose(
-                page ->
-                    delete(
-                            guard.beginBatch(
-                                KeyWriter.withoutPaddockKeys(requireNonNull(page).keys())))
-                        .whenComplete((deleted, failure) -> guard.endBatch())
-                        .thenApply(deleted -> page))
-            .whenComplete(
-                (page, failure) -> {
-                  if (failure != null) {
-                    done.completeExceptionally(failure);
-                  } else if (requireNonNull(page).next() == null) {
-                    done.complete(null);
-                  } else {
-                    scanAndDelete(pattern, leasedOnly, guard, page.next(), done);
-                  }
-                });
+            .thenCompose(page ->
+                delete(guard.beginBatch(KeyWriter.withoutPaddockKeys(requireNonNull(page).keys())))
+                    .whenComplete((deleted, failure) -> guard.endBatch())
+                    .thenApply(deleted -> page))
+            .whenComplete((page, failure) -> {
+              if (failure != null) {
+                done.completeExceptionally(failure);
+              } else if (requireNonNull(page).next() == null) {
+                done.complete(null);
+              } else {
+                scanAndDelete(pattern, leasedOnly, guard, page.next(), done);
+              }
+            });
   }
 
   private CompletableFuture<@Nullable Void> delete(List<byte[]> keys) {

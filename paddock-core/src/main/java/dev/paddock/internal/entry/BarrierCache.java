@@ -450,17 +450,16 @@ public final class BarrierCache {
     long now = env.nanoTime();
     CachedBarrier barrier = getOrAddBarrier(label);
     barrier.presentInStore = millis > 0;
-    barrier.timestamp.updateAndGet(
-        before -> {
-          if (before == null) {
-            return new KnownTimestamp(millis, asOfNanos, now + CLOCK_TICK_WAIT_NANOS);
-          }
-          boolean risen = millis > before.invalidatedAtMillis;
-          return new KnownTimestamp(
-              risen ? millis : before.invalidatedAtMillis,
-              before.readSentNanos - asOfNanos > 0 ? before.readSentNanos : asOfNanos,
-              risen ? now + CLOCK_TICK_WAIT_NANOS : before.loadsValidFromNanos);
-        });
+    barrier.timestamp.updateAndGet(before -> {
+      if (before == null) {
+        return new KnownTimestamp(millis, asOfNanos, now + CLOCK_TICK_WAIT_NANOS);
+      }
+      boolean risen = millis > before.invalidatedAtMillis;
+      return new KnownTimestamp(
+          risen ? millis : before.invalidatedAtMillis,
+          before.readSentNanos - asOfNanos > 0 ? before.readSentNanos : asOfNanos,
+          risen ? now + CLOCK_TICK_WAIT_NANOS : before.loadsValidFromNanos);
+    });
   }
 
   /** Applies an invalidation notification. Tags that this process has not cached are ignored. */
@@ -475,14 +474,12 @@ public final class BarrierCache {
       barrier.presentInStore = true;
     }
     long now = env.nanoTime();
-    barrier.timestamp.updateAndGet(
-        before ->
-            before == null
-                ? new KnownTimestamp(millis, now - LONG_AGO_NANOS, now + CLOCK_TICK_WAIT_NANOS)
-                : millis <= before.invalidatedAtMillis
-                    ? before
-                    : new KnownTimestamp(
-                        millis, before.readSentNanos, now + CLOCK_TICK_WAIT_NANOS));
+    barrier.timestamp.updateAndGet(before ->
+        before == null
+            ? new KnownTimestamp(millis, now - LONG_AGO_NANOS, now + CLOCK_TICK_WAIT_NANOS)
+            : millis <= before.invalidatedAtMillis
+                ? before
+                : new KnownTimestamp(millis, before.readSentNanos, now + CLOCK_TICK_WAIT_NANOS));
   }
 
   /** Forces a reread of all invalidation timestamps, since notifications may have been missed. */

@@ -165,20 +165,19 @@ final class BatchedChangeLog {
     long sentNanos = env.nanoTime();
     sendBatch
         .apply(batch.stream().map(QueuedRequest::request).toList())
-        .whenComplete(
-            (times, error) -> {
-              if (error == null && times.isEmpty()) {
-                fail(batch, new LogRefusedException());
-              } else if (error == null) {
-                reportedRecordingGaps = gap;
-                complete(batch, times, sentNanos);
-              } else {
-                // Fail the queued requests too, so that they do not wait for a second timeout.
-                fail(dequeueUpTo(Integer.MAX_VALUE), error);
-                fail(batch, error);
-              }
-              sendNext();
-            });
+        .whenComplete((times, error) -> {
+          if (error == null && times.isEmpty()) {
+            fail(batch, new LogRefusedException());
+          } else if (error == null) {
+            reportedRecordingGaps = gap;
+            complete(batch, times, sentNanos);
+          } else {
+            // Fail the queued requests too, so that they do not wait for a second timeout.
+            fail(dequeueUpTo(Integer.MAX_VALUE), error);
+            fail(batch, error);
+          }
+          sendNext();
+        });
   }
 
   private static void fail(List<QueuedRequest> requests, Throwable error) {

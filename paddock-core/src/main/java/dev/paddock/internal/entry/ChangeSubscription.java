@@ -53,17 +53,16 @@ final class ChangeSubscription implements ChangeListener {
     HintSubscription subscription = engine.gateway().store().watch(keyPrefix, this);
     subscription
         .ready()
-        .whenComplete(
-            (yes, never) -> {
-              events.onSubscribeCompleted(Boolean.TRUE.equals(yes));
-              if (Boolean.TRUE.equals(yes)) {
-                // Drop cached state, as changes made before subscribing were not announced.
-                missed();
-              } else {
-                subscription.close();
-                scheduleRetry();
-              }
-            });
+        .whenComplete((yes, never) -> {
+          events.onSubscribeCompleted(Boolean.TRUE.equals(yes));
+          if (Boolean.TRUE.equals(yes)) {
+            // Drop cached state, as changes made before subscribing were not announced.
+            missed();
+          } else {
+            subscription.close();
+            scheduleRetry();
+          }
+        });
   }
 
   private void scheduleRetry() {

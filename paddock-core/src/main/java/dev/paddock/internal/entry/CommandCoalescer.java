@@ -38,18 +38,17 @@ final class CommandCoalescer<T> {
   }
 
   private void run(String id, Consumer<StoreCallback<T>> command, List<StoreCallback<T>> callers) {
-    command.accept(
-        (reply, error) -> {
-          List<StoreCallback<T>> next = takeQueuedCallers(id, error == null);
-          if (error == null && !next.isEmpty()) {
-            run(id, command, next);
-          }
-          callers.forEach(caller -> caller.accept(reply, error));
-          if (error != null) {
-            // Fail the queued callers too, so that they do not wait for a second timeout.
-            next.forEach(caller -> caller.accept(null, error));
-          }
-        });
+    command.accept((reply, error) -> {
+      List<StoreCallback<T>> next = takeQueuedCallers(id, error == null);
+      if (error == null && !next.isEmpty()) {
+        run(id, command, next);
+      }
+      callers.forEach(caller -> caller.accept(reply, error));
+      if (error != null) {
+        // Fail the queued callers too, so that they do not wait for a second timeout.
+        next.forEach(caller -> caller.accept(null, error));
+      }
+    });
   }
 
   private List<StoreCallback<T>> takeQueuedCallers(String id, boolean sendAgain) {

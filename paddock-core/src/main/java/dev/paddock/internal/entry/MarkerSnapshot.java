@@ -99,14 +99,12 @@ public final class MarkerSnapshot {
 
   private void verifyAddedTags(Map<String, Reply> replies, Consumer<Boolean> then) {
     List<String> doubtful = new ArrayList<>();
-    replies.forEach(
-        (label, reply) -> {
-          // If a marker was read before the load, keep that version, so readers notice any change.
-          if (knownMarkers.putIfAbsent(label, reply) == null
-              && !predatesLoad(label, reply.marker())) {
-            doubtful.add(label);
-          }
-        });
+    replies.forEach((label, reply) -> {
+      // If a marker was read before the load, keep that version, so readers notice any change.
+      if (knownMarkers.putIfAbsent(label, reply) == null && !predatesLoad(label, reply.marker())) {
+        doubtful.add(label);
+      }
+    });
     if (doubtful.isEmpty()) {
       then.accept(true);
       return;

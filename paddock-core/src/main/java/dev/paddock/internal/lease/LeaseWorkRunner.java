@@ -121,17 +121,16 @@ public final class LeaseWorkRunner {
     if (options.isInterruptOnLoss()) {
       DirectLeaseOps.stopOnLoss(lease, () -> stage.toCompletableFuture().cancel(true));
     }
-    stage.whenComplete(
-        (value, error) ->
-            releaseThen(
-                scope,
-                outcome -> {
-                  if (error == null) {
-                    result.complete(new LeaseRun<>(true, value, outcome));
-                  } else {
-                    result.completeExceptionally(FutureErrors.unwrap(error));
-                  }
-                }));
+    stage.whenComplete((value, error) ->
+        releaseThen(
+            scope,
+            outcome -> {
+              if (error == null) {
+                result.complete(new LeaseRun<>(true, value, outcome));
+              } else {
+                result.completeExceptionally(FutureErrors.unwrap(error));
+              }
+            }));
   }
 
   private void releaseThen(LeaseScope scope, Consumer<LeaseOutcome> then) {

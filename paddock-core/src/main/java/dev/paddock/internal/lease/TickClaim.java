@@ -71,25 +71,21 @@ public final class TickClaim {
     }
     String name = recordName.apply(jobLease.name());
     return acquireRecord(held.engine(), name)
-        .handle(
-            (record, error) -> {
-              if (error != null) {
-                state = State.RECORD_FAILED;
-                LOGGER.log(
-                    System.Logger.Level.WARNING,
-                    "A late instance may repeat " + name + ": cannot record its run",
-                    error);
-              } else if (record.isPresent()) {
-                state = State.RECORDED;
-                ((HeldLease) record.get()).releaseUnreported();
-              }
-              return error != null || record.isPresent();
-            })
-        .thenCompose(
-            claimed ->
-                claimed
-                    ? CompletableFuture.completedFuture(Optional.of(jobLease))
-                    : skip(name, held));
+        .handle((record, error) -> {
+          if (error != null) {
+            state = State.RECORD_FAILED;
+            LOGGER.log(
+                System.Logger.Level.WARNING,
+                "A late instance may repeat " + name + ": cannot record its run",
+                error);
+          } else if (record.isPresent()) {
+            state = State.RECORDED;
+            ((HeldLease) record.get()).releaseUnreported();
+          }
+          return error != null || record.isPresent();
+        })
+        .thenCompose(claimed ->
+            claimed ? CompletableFuture.completedFuture(Optional.of(jobLease)) : skip(name, held));
   }
 
   private CompletableFuture<Optional<Lease>> acquireRecord(LeaseEngine engine, String name) {

@@ -153,15 +153,14 @@ final class PermitLease implements PermitSubscription.Listener {
     long before = replyCount;
     engine.schedule(
         () ->
-            serial.execute(
-                () -> {
-                  if (replyCount == before) {
-                    outageSuspected = false;
-                    // Report even if idle, because only a reply shows that the store is back.
-                    reportDue = true;
-                    useLocalShare(STORE_UNREACHABLE_REASON);
-                  }
-                }),
+            serial.execute(() -> {
+              if (replyCount == before) {
+                outageSuspected = false;
+                // Report even if idle, because only a reply shows that the store is back.
+                reportDue = true;
+                useLocalShare(STORE_UNREACHABLE_REASON);
+              }
+            }),
         OUTAGE_PROBE_TIMEOUT_NANOS);
   }
 
@@ -236,23 +235,22 @@ final class PermitLease implements PermitSubscription.Listener {
         key,
         () -> gateway.store().syncPermits(request),
         (answer, error) ->
-            serial.execute(
-                () -> {
-                  reportInProgress = false;
-                  if (answer != null && isWithinLeaseTime(sentNanos)) {
-                    onReply(answer, sentNanos);
-                  } else {
-                    onFailure(lastTry);
-                  }
-                  if (!stops.isEmpty() && pendingUnregistrations.isEmpty() && isIdle()) {
-                    // Send no more requests, as they would register this process again.
-                    reportDue = false;
-                    deactivate();
-                  } else if (engine.isClosed()) {
-                    deactivate();
-                  }
-                  stops.forEach(done -> done.complete(true));
-                }),
+            serial.execute(() -> {
+              reportInProgress = false;
+              if (answer != null && isWithinLeaseTime(sentNanos)) {
+                onReply(answer, sentNanos);
+              } else {
+                onFailure(lastTry);
+              }
+              if (!stops.isEmpty() && pendingUnregistrations.isEmpty() && isIdle()) {
+                // Send no more requests, as they would register this process again.
+                reportDue = false;
+                deactivate();
+              } else if (engine.isClosed()) {
+                deactivate();
+              }
+              stops.forEach(done -> done.complete(true));
+            }),
         null);
   }
 
@@ -330,12 +328,11 @@ final class PermitLease implements PermitSubscription.Listener {
     timer =
         engine.schedule(
             () ->
-                serial.execute(
-                    () -> {
-                      if (lastRequest.sequence() == sequence) {
-                        next.run();
-                      }
-                    }),
+                serial.execute(() -> {
+                  if (lastRequest.sequence() == sequence) {
+                    next.run();
+                  }
+                }),
             isIdle() ? PermitShare.UNREGISTER_AFTER_NANOS : Math.max(0, nanos));
   }
 

@@ -113,14 +113,13 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
                   + " returned null instead of a stage: for \"there is none\" return a stage that"
                   + " completes with null");
         }
-        stage.whenComplete(
-            (result, error) -> {
-              if (error == null) {
-                complete(result, null);
-              } else {
-                complete(null, FutureErrors.unwrapAll(error));
-              }
-            });
+        stage.whenComplete((result, error) -> {
+          if (error == null) {
+            complete(result, null);
+          } else {
+            complete(null, FutureErrors.unwrapAll(error));
+          }
+        });
       } else if (loader instanceof ClaimCall.GrantingLoader) {
         loader.load(key, this);
       } else {

@@ -79,12 +79,11 @@ final class SecondLoad {
   private CompletableFuture<?> readClearMark() {
     return requireNonNull(table.clearMarks)
         .wasCleared(load.flight.key())
-        .thenAccept(
-            cleared -> {
-              if (cleared) {
-                followsClear = true;
-              }
-            });
+        .thenAccept(cleared -> {
+          if (cleared) {
+            followsClear = true;
+          }
+        });
   }
 
   /** Returns whether this process already knows that the store will discard the value. */

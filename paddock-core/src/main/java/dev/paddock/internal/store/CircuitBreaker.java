@@ -177,19 +177,17 @@ final class CircuitBreaker {
     var unused =
         CompletableFuture.completedFuture(probe)
             .thenComposeAsync(Supplier::get, env.executor())
-            .thenAccept(
-                answered -> {
-                  if (!answered) {
-                    env.schedule(() -> probeAppClient(needed, probe, close), APP_PROBE_PAUSE_NANOS);
-                  } else if (needed.getAsBoolean()) {
-                    close.run();
-                  }
-                })
-            .exceptionally(
-                failure -> {
-                  close.run();
-                  return null;
-                });
+            .thenAccept(answered -> {
+              if (!answered) {
+                env.schedule(() -> probeAppClient(needed, probe, close), APP_PROBE_PAUSE_NANOS);
+              } else if (needed.getAsBoolean()) {
+                close.run();
+              }
+            })
+            .exceptionally(failure -> {
+              close.run();
+              return null;
+            });
   }
 
   void stopProbing() {
@@ -218,18 +216,17 @@ final class CircuitBreaker {
     try {
       store
           .read(key)
-          .whenComplete(
-              (reply, error) -> {
-                // Accept a late reply too, because it shows that the shard is responding again.
-                boolean inTime = probe.tryFinish();
-                if (error == null) {
-                  // Close the circuit by its ID. The key may have moved to another shard, so a
-                  // lookup by key could leave this circuit open forever.
-                  closeCircuit(id, cache, key);
-                } else if (inTime) {
-                  scheduleProbe(id, shard, cache, key);
-                }
-              });
+          .whenComplete((reply, error) -> {
+            // Accept a late reply too, because it shows that the shard is responding again.
+            boolean inTime = probe.tryFinish();
+            if (error == null) {
+              // Close the circuit by its ID. The key may have moved to another shard, so a
+              // lookup by key could leave this circuit open forever.
+              closeCircuit(id, cache, key);
+            } else if (inTime) {
+              scheduleProbe(id, shard, cache, key);
+            }
+          });
     } catch (RuntimeException e) {
       if (probe.tryFinish()) {
         scheduleProbe(id, shard, cache, key);

@@ -187,9 +187,8 @@ public final class StoreGateway {
     List<StoreKey> batched =
         keys.stream()
             .filter(key -> !breaker.isOpen(key))
-            .filter(
-                key ->
-                    queues.isEmpty() || queues.stream().noneMatch(queue -> queue.isKeyQueued(key)))
+            .filter(key ->
+                queues.isEmpty() || queues.stream().noneMatch(queue -> queue.isKeyQueued(key)))
             .toList();
     Map<StoreKey, CompletionStage<ReadReply>> replies = new HashMap<>();
     try {
@@ -208,13 +207,11 @@ public final class StoreGateway {
   public void probeKeyAccess(String cache, StoreKey key) {
     store
         .probe(key)
-        .whenComplete(
-            (nothing, error) -> {
-              if (error != null && !stopped) {
-                health.recordFailure(
-                    cache, "PROBE", key, asStoreException("PROBE", key, error), false);
-              }
-            });
+        .whenComplete((nothing, error) -> {
+          if (error != null && !stopped) {
+            health.recordFailure(cache, "PROBE", key, asStoreException("PROBE", key, error), false);
+          }
+        });
   }
 
   /** Makes {@link #callIfAvailable} and bulk reads replay a key's queued invalidation first. */

@@ -33,81 +33,76 @@ final class HeldLeaseLincheckTest {
 
   @Test
   void close_fromTwoThreads_releasesOnceWithOneOutcome() {
-    Interleavings.all(
-        () -> {
-          Store store = new Store();
-          HeldLease lease = lease(store);
-          LeaseOutcome[] outcomes = new LeaseOutcome[2];
-          Interleavings.atOnce(
-              () -> outcomes[0] = release(lease), () -> outcomes[1] = release(lease));
-          Interleavings.check(store.releases.get() == 1, "released " + store.releases + " times");
-          Interleavings.check(
-              outcomes[0] == LeaseOutcome.RELEASED && outcomes[1] == LeaseOutcome.RELEASED,
-              "outcomes " + outcomes[0] + " and " + outcomes[1]);
-        });
+    Interleavings.all(() -> {
+      Store store = new Store();
+      HeldLease lease = lease(store);
+      LeaseOutcome[] outcomes = new LeaseOutcome[2];
+      Interleavings.atOnce(() -> outcomes[0] = release(lease), () -> outcomes[1] = release(lease));
+      Interleavings.check(store.releases.get() == 1, "released " + store.releases + " times");
+      Interleavings.check(
+          outcomes[0] == LeaseOutcome.RELEASED && outcomes[1] == LeaseOutcome.RELEASED,
+          "outcomes " + outcomes[0] + " and " + outcomes[1]);
+    });
   }
 
   @Test
   void close_racingWithAnExtension_leavesTheLeaseInvalid() {
-    Interleavings.all(
-        () -> {
-          Store store = new Store();
-          HeldLease lease = lease(store);
-          ExtensionOutcome[] outcome = new ExtensionOutcome[1];
-          Interleavings.atOnce(
-              () -> outcome[0] = lease.extendAsync().join(),
-              () -> {
-                release(lease);
-                Interleavings.check(!lease.isValid(), "valid after it was closed");
-              });
-          Interleavings.check(!lease.isValid(), "valid after it was closed");
-          Interleavings.check(store.releases.get() == 1, "released " + store.releases + " times");
-          Interleavings.check(
-              outcome[0] == ExtensionOutcome.EXTENDED || outcome[0] == ExtensionOutcome.LOST,
-              "outcome " + outcome[0]);
-        });
+    Interleavings.all(() -> {
+      Store store = new Store();
+      HeldLease lease = lease(store);
+      ExtensionOutcome[] outcome = new ExtensionOutcome[1];
+      Interleavings.atOnce(
+          () -> outcome[0] = lease.extendAsync().join(),
+          () -> {
+            release(lease);
+            Interleavings.check(!lease.isValid(), "valid after it was closed");
+          });
+      Interleavings.check(!lease.isValid(), "valid after it was closed");
+      Interleavings.check(store.releases.get() == 1, "released " + store.releases + " times");
+      Interleavings.check(
+          outcome[0] == ExtensionOutcome.EXTENDED || outcome[0] == ExtensionOutcome.LOST,
+          "outcome " + outcome[0]);
+    });
   }
 
   @Test
   void loss_racingWithCloseAndExtend_runsOnLostAtMostOnce() {
-    Interleavings.all(
-        () -> {
-          Store store = new Store();
-          // Count the warnings, because the model checker takes the JDK's logger for a hang.
-          AtomicInteger warnings = new AtomicInteger();
-          LossWarning warning = new LossWarning(message -> warnings.incrementAndGet());
-          HeldLease lease = lease(store, LeaseOptions.defaults().onLost(warning));
-          AtomicInteger told = new AtomicInteger();
-          lease.onLost(told::incrementAndGet);
-          store.gone = true;
-          LeaseOutcome[] outcome = new LeaseOutcome[1];
-          ExtensionOutcome[] extension = new ExtensionOutcome[1];
-          Interleavings.atOnce(
-              () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
-              () -> outcome[0] = release(lease),
-              () -> extension[0] = lease.extendAsync().join());
-          Interleavings.check(told.get() <= 1, "told " + told + " times");
-          Interleavings.check(warnings.get() == 1, "warned " + warnings + " times");
-          Interleavings.check(store.releases.get() <= 1, "released " + store.releases + " times");
-          Interleavings.check(outcome[0] == LeaseOutcome.LOST, "outcome " + outcome[0]);
-          Interleavings.check(extension[0] == ExtensionOutcome.LOST, "extension " + extension[0]);
-          Interleavings.check(!lease.isValid(), "valid after it was closed");
-          Interleavings.check(
-              lease.outcome().orElseThrow() == LeaseOutcome.LOST, "outcome " + lease.outcome());
-        });
+    Interleavings.all(() -> {
+      Store store = new Store();
+      // Count the warnings, because the model checker takes the JDK's logger for a hang.
+      AtomicInteger warnings = new AtomicInteger();
+      LossWarning warning = new LossWarning(message -> warnings.incrementAndGet());
+      HeldLease lease = lease(store, LeaseOptions.defaults().onLost(warning));
+      AtomicInteger told = new AtomicInteger();
+      lease.onLost(told::incrementAndGet);
+      store.gone = true;
+      LeaseOutcome[] outcome = new LeaseOutcome[1];
+      ExtensionOutcome[] extension = new ExtensionOutcome[1];
+      Interleavings.atOnce(
+          () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
+          () -> outcome[0] = release(lease),
+          () -> extension[0] = lease.extendAsync().join());
+      Interleavings.check(told.get() <= 1, "told " + told + " times");
+      Interleavings.check(warnings.get() == 1, "warned " + warnings + " times");
+      Interleavings.check(store.releases.get() <= 1, "released " + store.releases + " times");
+      Interleavings.check(outcome[0] == LeaseOutcome.LOST, "outcome " + outcome[0]);
+      Interleavings.check(extension[0] == ExtensionOutcome.LOST, "extension " + extension[0]);
+      Interleavings.check(!lease.isValid(), "valid after it was closed");
+      Interleavings.check(
+          lease.outcome().orElseThrow() == LeaseOutcome.LOST, "outcome " + lease.outcome());
+    });
   }
 
   @Test
   void onLostCallback_addedWhileTheLeaseIsBeingLost_runsOnce() {
-    Interleavings.all(
-        () -> {
-          HeldLease lease = lease(new Store());
-          AtomicInteger told = new AtomicInteger();
-          Interleavings.atOnce(
-              () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
-              () -> lease.onLost(told::incrementAndGet));
-          Interleavings.check(told.get() == 1, "told " + told + " times");
-        });
+    Interleavings.all(() -> {
+      HeldLease lease = lease(new Store());
+      AtomicInteger told = new AtomicInteger();
+      Interleavings.atOnce(
+          () -> lease.markLost(LeaseEvent.LossReason.TAKEN),
+          () -> lease.onLost(told::incrementAndGet));
+      Interleavings.check(told.get() == 1, "told " + told + " times");
+    });
   }
 
   private static LeaseOutcome release(Lease lease) {

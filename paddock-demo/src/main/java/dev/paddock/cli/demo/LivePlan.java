@@ -91,10 +91,9 @@ public record LivePlan(
     return Experiments.all().stream()
         .filter(each -> each.name().equals(experiment))
         .findFirst()
-        .orElseThrow(
-            () ->
-                unknownValue(
-                    "experiment", experiment, String.join(", ", Experiments.names()) + ", free"));
+        .orElseThrow(() ->
+            unknownValue(
+                "experiment", experiment, String.join(", ", Experiments.names()) + ", free"));
   }
 
   private Strategy toStrategy() {
@@ -131,16 +130,15 @@ public record LivePlan(
     return Arrays.stream(CustomExperiment.Fault.values())
         .filter(each -> each.option().equals(fault))
         .findFirst()
-        .orElseThrow(
-            () ->
-                unknownValue(
-                    "fault",
-                    fault,
-                    String.join(
-                        ", ",
-                        Arrays.stream(CustomExperiment.Fault.values())
-                            .map(CustomExperiment.Fault::option)
-                            .toList())));
+        .orElseThrow(() ->
+            unknownValue(
+                "fault",
+                fault,
+                String.join(
+                    ", ",
+                    Arrays.stream(CustomExperiment.Fault.values())
+                        .map(CustomExperiment.Fault::option)
+                        .toList())));
   }
 
   Topology toTopology() {

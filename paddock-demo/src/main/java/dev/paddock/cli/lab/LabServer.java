@@ -50,12 +50,11 @@ final class LabServer implements AutoCloseable {
 
   private final HttpServer server;
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "paddock-lab-http");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "paddock-lab-http");
+        thread.setDaemon(true);
+        return thread;
+      });
   private final Semaphore streamPermits = new Semaphore(STREAMS_MAX);
   private final RunQueue runs = new RunQueue();
   private final String token;

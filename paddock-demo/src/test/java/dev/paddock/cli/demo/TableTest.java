@@ -46,12 +46,11 @@ final class TableTest {
   private static String draw(boolean verbose, Row... rows) {
     List<Experiment> experiments =
         java.util.Arrays.stream(rows)
-            .map(
-                row ->
-                    Experiments.all().stream()
-                        .filter(e -> e.name().equals(row.name()))
-                        .findFirst()
-                        .orElseThrow())
+            .map(row ->
+                Experiments.all().stream()
+                    .filter(e -> e.name().equals(row.name()))
+                    .findFirst()
+                    .orElseThrow())
             .toList();
     return Table.render(SETTINGS, "7.0.15", experiments, List.of(rows), verbose);
   }
@@ -61,33 +60,30 @@ final class TableTest {
     assertThat(draw(row("unprotected", true)))
         .containsPattern("\nunprotected +198 +197 +96 +3 +25 +1041 +400  yes\n\n");
     assertThat(List.of(draw(true, row("unprotected", true)), draw(row("unprotected", false))))
-        .allSatisfy(
-            text ->
-                assertThat(text)
-                    .contains(
-                        "without protection", "expected: about as many", "observed: 198 loads"));
+        .allSatisfy(text ->
+            assertThat(text)
+                .contains("without protection", "expected: about as many", "observed: 198 loads"));
   }
 
   @Test
   void table_allExperiments_isNoWiderThan100Columns() {
     Row[] rows =
         Experiments.all().stream()
-            .map(
-                experiment ->
-                    new Row(
-                        experiment.name(),
-                        8,
-                        1600,
-                        16000,
-                        1600,
-                        16000,
-                        new WaitPercentiles(60000, 60000, 60000),
-                        999_999L,
-                        experiment.expectedOutcome(
-                            new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0)),
-                        "after 60 s: still no " + "x".repeat(200),
-                        true,
-                        experiment instanceof ColdStart ? SLOW : null))
+            .map(experiment ->
+                new Row(
+                    experiment.name(),
+                    8,
+                    1600,
+                    16000,
+                    1600,
+                    16000,
+                    new WaitPercentiles(60000, 60000, 60000),
+                    999_999L,
+                    experiment.expectedOutcome(
+                        new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0)),
+                    "after 60 s: still no " + "x".repeat(200),
+                    true,
+                    experiment instanceof ColdStart ? SLOW : null))
             .toArray(Row[]::new);
     assertThat((draw(rows) + draw(true, rows)).lines())
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(101));

@@ -288,13 +288,12 @@ final class LabPageIT {
   static Stream<Arguments> experiments() {
     return ((List<Map<String, Object>>) Json.read(LiveDemo.experimentsJson(), List.class))
         .stream()
-            .map(
-                each ->
-                    Arguments.of(
-                        each.get("name"),
-                        String.valueOf(each.get("topologies")).contains("standalone")
-                            ? "standalone"
-                            : "cluster"));
+            .map(each ->
+                Arguments.of(
+                    each.get("name"),
+                    String.valueOf(each.get("topologies")).contains("standalone")
+                        ? "standalone"
+                        : "cluster"));
   }
 
   @Test

@@ -124,12 +124,10 @@ final class LabServerIT {
       for (String uri : List.of(server.uri(), "http://127.0.0.1:" + server.port() + "/")) {
         HttpResponse<String> response = get(uri);
         assertThat(response.headers().firstValue("Content-Security-Policy"))
-            .hasValueSatisfying(
-                policy ->
-                    assertThat(policy)
-                        .contains(
-                            "default-src 'none'", "script-src 'self'", "frame-ancestors 'none'")
-                        .doesNotContain("unsafe"));
+            .hasValueSatisfying(policy ->
+                assertThat(policy)
+                    .contains("default-src 'none'", "script-src 'self'", "frame-ancestors 'none'")
+                    .doesNotContain("unsafe"));
         assertThat(response.headers().firstValue("Referrer-Policy")).hasValue("no-referrer");
         assertThat(response.headers().firstValue("X-Content-Type-Options")).hasValue("nosniff");
         assertThat(response.headers().firstValue("Access-Control-Allow-Origin")).isEmpty();

@@ -137,12 +137,11 @@ final class ClusterRoutes implements Routes {
     }
     primaryBySlot = read;
     knownAddresses = members;
-    nodes.forEach(
-        (address, node) -> {
-          if (!members.contains(address) && nodes.remove(address, node)) {
-            node.close();
-          }
-        });
+    nodes.forEach((address, node) -> {
+      if (!members.contains(address) && nodes.remove(address, node)) {
+        node.close();
+      }
+    });
   }
 
   private static @Nullable HostAndPort parseAddress(HostAndPort source, List<?> node) {

@@ -44,12 +44,11 @@ final class ClusterSubscriptions {
   }
 
   void moveToCurrentPrimaries() {
-    subscriptionsByNode.forEach(
-        (node, channels) -> {
-          if (!routes.ownsSlots(node) && subscriptionsByNode.remove(node, channels)) {
-            channels.close();
-          }
-        });
+    subscriptionsByNode.forEach((node, channels) -> {
+      if (!routes.ownsSlots(node) && subscriptionsByNode.remove(node, channels)) {
+        channels.close();
+      }
+    });
     slotSubscriptions.resubscribeMovedSlots();
   }
 

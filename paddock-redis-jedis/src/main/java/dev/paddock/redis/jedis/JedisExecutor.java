@@ -81,14 +81,13 @@ final class JedisExecutor {
     Thread thread =
         DaemonThreads.named(name)
             .newThread(
-                asWorker(
-                    () -> {
-                      try {
-                        task.run();
-                      } finally {
-                        dedicatedThreads.remove(Thread.currentThread());
-                      }
-                    }));
+                asWorker(() -> {
+                  try {
+                    task.run();
+                  } finally {
+                    dedicatedThreads.remove(Thread.currentThread());
+                  }
+                }));
     dedicatedThreads.add(thread);
     thread.start();
   }

@@ -163,20 +163,19 @@ public final class JedisStore implements StoreFactory {
         new StoreContext(environment, workers, options, redactor, connectionsMax);
     CompletableFuture<Routes> attempt = new CompletableFuture<>();
     // Connect on a worker, because a blocked socket ignores interrupts and the overall deadline.
-    workers.trySubmit(
-        () -> {
-          try {
-            if (authManager != null) {
-              authManager.start();
-            }
-            Routes routes = connectRoutes(context, errors);
-            if (!attempt.complete(routes)) {
-              routes.close();
-            }
-          } catch (RuntimeException | Error e) {
-            attempt.completeExceptionally(e);
-          }
-        });
+    workers.trySubmit(() -> {
+      try {
+        if (authManager != null) {
+          authManager.start();
+        }
+        Routes routes = connectRoutes(context, errors);
+        if (!attempt.complete(routes)) {
+          routes.close();
+        }
+      } catch (RuntimeException | Error e) {
+        attempt.completeExceptionally(e);
+      }
+    });
     try {
       Routes routes = attempt.get(options.connectTimeout().toNanos(), TimeUnit.NANOSECONDS);
       return new JedisTransport(context, routes, authManager);
@@ -201,12 +200,11 @@ public final class JedisStore implements StoreFactory {
       CompletableFuture<Routes> attempt, JedisExecutor workers, Exception why) {
     if (!attempt.completeExceptionally(why)) {
       CompletionStage<Routes> connected = attempt;
-      connected.whenComplete(
-          (routes, failed) -> {
-            if (failed == null) {
-              routes.close();
-            }
-          });
+      connected.whenComplete((routes, failed) -> {
+        if (failed == null) {
+          routes.close();
+        }
+      });
     }
     workers.close();
   }

@@ -55,12 +55,11 @@ final class JedisTransport implements RedisTransport, KeyScanner {
 
   private void reauthenticate(Token unused) {
     for (Node node : routes.nodes()) {
-      workers.trySubmit(
-          () -> {
-            node.nodePool().reauthenticate(requireNonNull(authManager).get());
-            // Under RESP2, a pub/sub connection cannot send AUTH, so replace those connections.
-            routes.resubscribe(node);
-          });
+      workers.trySubmit(() -> {
+        node.nodePool().reauthenticate(requireNonNull(authManager).get());
+        // Under RESP2, a pub/sub connection cannot send AUTH, so replace those connections.
+        routes.resubscribe(node);
+      });
     }
   }
 

@@ -24,11 +24,10 @@ final class JedisExecutorTest {
     }
     executor.close();
     FutureTask<Boolean> waiting =
-        new FutureTask<>(
-            () -> {
-              executor.awaitTermination(environment, 200);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          executor.awaitTermination(environment, 200);
+          return true;
+        });
     new Thread(waiting).start();
 
     try {

@@ -128,10 +128,9 @@ final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
     assertThat(get(transport.get(TEST_KEY))).isNull();
     server.kill();
     try {
-      waitUntil(
-          () ->
-              failsAsNotExecuted(transport.get(TEST_KEY))
-                  && awaitFailure(transport.get(TEST_KEY)).toString().contains("reconnecting"));
+      waitUntil(() ->
+          failsAsNotExecuted(transport.get(TEST_KEY))
+              && awaitFailure(transport.get(TEST_KEY)).toString().contains("reconnecting"));
       for (int i = 0; i < 2_000; i++) {
         assertThat(failsAsNotExecuted(transport.eval(INCR_SCRIPT, SCRIPT_KEYS, EMPTY_ARRAY)))
             .isTrue();

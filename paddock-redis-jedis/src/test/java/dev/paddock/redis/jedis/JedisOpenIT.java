@@ -118,12 +118,11 @@ final class JedisOpenIT {
   void unresponsiveServer_failsAfterTheConnectTimeout() {
     try (FaultProxy proxy = FaultProxy.to(server.port())) {
       proxy.blackHoleDown(true);
-      assertThatThrownBy(
-              () ->
-                  Paddock.newBuilder()
-                      .store(proxy.uri())
-                      .connectTimeout(Duration.ofMillis(300))
-                      .build())
+      assertThatThrownBy(() ->
+              Paddock.newBuilder()
+                  .store(proxy.uri())
+                  .connectTimeout(Duration.ofMillis(300))
+                  .build())
           .isInstanceOf(StoreException.class)
           .hasMessageContaining("connectTimeout of 300 ms");
     }

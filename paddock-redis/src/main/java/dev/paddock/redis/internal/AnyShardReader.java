@@ -74,15 +74,14 @@ public final class AnyShardReader {
       try {
         command
             .apply(routingKeys.get(shard).getBytes(US_ASCII))
-            .whenComplete(
-                (reply, error) -> {
-                  if (error == null) {
-                    lastAnsweringShard = shard;
-                    answer.complete(reply);
-                  } else {
-                    onFailure(FutureErrors.unwrapAll(error));
-                  }
-                });
+            .whenComplete((reply, error) -> {
+              if (error == null) {
+                lastAnsweringShard = shard;
+                answer.complete(reply);
+              } else {
+                onFailure(FutureErrors.unwrapAll(error));
+              }
+            });
         if (attempt + 1 < routingKeys.size() && !answer.isDone()) {
           scheduler.accept(this::askNextShard, HEDGE_DELAY_NANOS);
         }

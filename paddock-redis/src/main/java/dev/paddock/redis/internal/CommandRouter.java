@@ -129,14 +129,13 @@ public final class CommandRouter<N> {
         (server, slot, mode) -> {
           CompletableFuture<T> result = new CompletableFuture<>();
           read.send(server, slot, mode)
-              .whenComplete(
-                  (value, error) -> {
-                    if (error == null || isSlotMigrationError(error)) {
-                      forwardResult(command.send(server, slot, mode), result);
-                    } else {
-                      result.completeExceptionally(error);
-                    }
-                  });
+              .whenComplete((value, error) -> {
+                if (error == null || isSlotMigrationError(error)) {
+                  forwardResult(command.send(server, slot, mode), result);
+                } else {
+                  result.completeExceptionally(error);
+                }
+              });
           return result;
         });
   }
@@ -159,37 +158,34 @@ public final class CommandRouter<N> {
       bySlot.computeIfAbsent(servers.slotOf(keys.get(i)), slot -> new ArrayList<>()).add(i);
       results.add(new CompletableFuture<>());
     }
-    bySlot.forEach(
-        (slot, indexes) -> {
-          List<byte[]> names = indexes.stream().map(keys::get).toList();
-          if (names.size() == 1) {
-            forwardResult(transport.get(names.get(0)), results.get(indexes.get(0)));
-            return;
-          }
-          Iterator<Integer> next = indexes.iterator();
-          for (var reply :
-              RedisTransport.each(startCall(slot, mget.apply(names), true), names.size())) {
-            int index = next.next();
-            reply.whenComplete(
-                (value, error) ->
-                    forwardResult(
-                        isSlotMigrationError(error) ? transport.get(keys.get(index)) : reply,
-                        results.get(index)));
-          }
-        });
+    bySlot.forEach((slot, indexes) -> {
+      List<byte[]> names = indexes.stream().map(keys::get).toList();
+      if (names.size() == 1) {
+        forwardResult(transport.get(names.get(0)), results.get(indexes.get(0)));
+        return;
+      }
+      Iterator<Integer> next = indexes.iterator();
+      for (var reply :
+          RedisTransport.each(startCall(slot, mget.apply(names), true), names.size())) {
+        int index = next.next();
+        reply.whenComplete((value, error) ->
+            forwardResult(
+                isSlotMigrationError(error) ? transport.get(keys.get(index)) : reply,
+                results.get(index)));
+      }
+    });
     return List.copyOf(results);
   }
 
   private static <T extends @Nullable Object> void forwardResult(
       CompletionStage<T> from, CompletableFuture<T> to) {
-    from.whenComplete(
-        (value, error) -> {
-          if (error == null) {
-            to.complete(value);
-          } else {
-            to.completeExceptionally(error);
-          }
-        });
+    from.whenComplete((value, error) -> {
+      if (error == null) {
+        to.complete(value);
+      } else {
+        to.completeExceptionally(error);
+      }
+    });
   }
 
   private static boolean isSlotMigrationError(@Nullable Throwable error) {
@@ -241,16 +237,15 @@ public final class CommandRouter<N> {
     private void send(N server, SendMode mode) {
       command
           .send(server, slot, mode)
-          .whenComplete(
-              (value, error) -> {
-                if (error == null) {
-                  result.complete(value);
-                } else if (error instanceof RedisReplyException reply) {
-                  onErrorReply(server, mode, reply);
-                } else {
-                  onNoReply(server, error);
-                }
-              });
+          .whenComplete((value, error) -> {
+            if (error == null) {
+              result.complete(value);
+            } else if (error instanceof RedisReplyException reply) {
+              onErrorReply(server, mode, reply);
+            } else {
+              onNoReply(server, error);
+            }
+          });
     }
 
     private void onErrorReply(N server, SendMode mode, RedisReplyException error) {

@@ -192,12 +192,11 @@ public final class SentinelWatch {
   }
 
   private void runSerially(Runnable task) {
-    serial.execute(
-        () -> {
-          if (!closed) {
-            task.run();
-          }
-        });
+    serial.execute(() -> {
+      if (!closed) {
+        task.run();
+      }
+    });
   }
 
   private void runLater(Runnable task, long nanos) {
@@ -264,11 +263,10 @@ public final class SentinelWatch {
       }
       return sentinel
           .sendCommand("MASTER", primaryName)
-          .exceptionallyCompose(
-              failure ->
-                  FutureErrors.unwrap(failure) instanceof RedisReplyException
-                      ? CompletableFuture.completedFuture(List.of())
-                      : CompletableFuture.failedFuture(failure))
+          .exceptionallyCompose(failure ->
+              FutureErrors.unwrap(failure) instanceof RedisReplyException
+                  ? CompletableFuture.completedFuture(List.of())
+                  : CompletableFuture.failedFuture(failure))
           .thenApply(fields -> new Answer(primary, parseConfigEpoch(fields), 0));
     }
 

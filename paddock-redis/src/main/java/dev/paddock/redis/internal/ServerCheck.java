@@ -29,11 +29,12 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
    */
   public static final String PROBE_SCRIPT =
       """
-    local time = redis.pcall('TIME')
-    if time.err then return 'TIME ' .. time.err end
-    local ok, why = pcall(function() redis.set_repl(redis.REPL_ALL) end)
-    if not ok and string.find(tostring(why), 'replicate_commands') then return 'VERBATIM' end
-    return 'OK'""";
+      local time = redis.pcall('TIME')
+      if time.err then return 'TIME ' .. time.err end
+      local ok, why = pcall(function() redis.set_repl(redis.REPL_ALL) end)
+      if not ok and string.find(tostring(why), 'replicate_commands') then return 'VERBATIM' end
+      return 'OK'\
+      """;
 
   @FunctionalInterface
   public interface CommandRunner<E extends Exception> {

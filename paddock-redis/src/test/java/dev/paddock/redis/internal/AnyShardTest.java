@@ -25,9 +25,8 @@ final class AnyShardTest {
 
   private CompletionStage<String> ask() {
     asked.clear();
-    return shards.send(
-        key ->
-            asked.computeIfAbsent(new String(key, US_ASCII), shard -> new CompletableFuture<>()));
+    return shards.send(key ->
+        asked.computeIfAbsent(new String(key, US_ASCII), shard -> new CompletableFuture<>()));
   }
 
   @Test

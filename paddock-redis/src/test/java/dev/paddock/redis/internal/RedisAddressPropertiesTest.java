@@ -40,17 +40,16 @@ final class RedisAddressPropertiesTest {
     List<RedisAddress.HostPort> hosts =
         random
             .ints(1 + random.nextInt(3), 1, 65536)
-            .mapToObj(
-                port ->
-                    new RedisAddress.HostPort(
-                        any(
-                            "localhost",
-                            "my_redis",
-                            "a-1.example",
-                            "127.0.0.1",
-                            "[::1]",
-                            "[::ffff:127.0.0.1]"),
-                        port))
+            .mapToObj(port ->
+                new RedisAddress.HostPort(
+                    any(
+                        "localhost",
+                        "my_redis",
+                        "a-1.example",
+                        "127.0.0.1",
+                        "[::1]",
+                        "[::ffff:127.0.0.1]"),
+                    port))
             .toList();
     String primary = any(null, "main", "my-primary.1");
     return new RedisAddress(

@@ -36,18 +36,15 @@ final class PaddockLockProviderTest {
         LeaseLock.newBuilder()
             .environment(environment)
             .store((env, options) -> RedisLeaseStore.open(redis, env, options))
-            .listener(
-                event -> {
-                  if (event instanceof LeaseEvent.StoreFailed failed
-                      && failed.operation().equals("ACQUIRE")) {
-                    // The first attempt ends just before the retry limit, and the second exactly at
-                    // the limit.
-                    now.set(
-                        Duration.ofSeconds(limitSeconds).toNanos()
-                            - 2
-                            + failures.incrementAndGet());
-                  }
-                })
+            .listener(event -> {
+              if (event instanceof LeaseEvent.StoreFailed failed
+                  && failed.operation().equals("ACQUIRE")) {
+                // The first attempt ends just before the retry limit, and the second exactly at
+                // the limit.
+                now.set(
+                    Duration.ofSeconds(limitSeconds).toNanos() - 2 + failures.incrementAndGet());
+              }
+            })
             .build()) {
       redis.setInterceptor(request -> RequestFate.NOT_SENT);
       var job = new LockConfiguration(Instant.now(), "job", Duration.ofHours(2), atLeast);

@@ -59,13 +59,9 @@ final class SpringBasicsIT {
   void scheduledJob_startedOnAllInstancesWhileRedisStalls_runsOnce() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       instance(redis, "a")
-          .run(
-              a ->
-                  instance(redis, "b")
-                      .run(
-                          b ->
-                              startDuringStall(
-                                  redis, a.getBean(Jobs.class), b.getBean(Jobs.class))));
+          .run(a ->
+              instance(redis, "b")
+                  .run(b -> startDuringStall(redis, a.getBean(Jobs.class), b.getBean(Jobs.class))));
     }
     assertThat(runs).containsExactlyInAnyOrder("blocking", "stage", "mono");
   }

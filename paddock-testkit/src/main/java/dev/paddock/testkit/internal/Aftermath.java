@@ -88,14 +88,13 @@ public final class Aftermath implements AutoCloseable {
   private List<String> resources() {
     List<String> names = new ArrayList<>(descriptors.get().toList());
     Thread.getAllStackTraces()
-        .forEach(
-            (thread, stack) -> {
-              if (watched.test(thread)
-                  && !JVM_WIDE_THREAD.matcher(thread.getName()).matches()
-                  && !isIdleUntilItExpires(stack)) {
-                names.add(thread.getName());
-              }
-            });
+        .forEach((thread, stack) -> {
+          if (watched.test(thread)
+              && !JVM_WIDE_THREAD.matcher(thread.getName()).matches()
+              && !isIdleUntilItExpires(stack)) {
+            names.add(thread.getName());
+          }
+        });
     names.replaceAll(name -> name.replaceAll("\\d+", "N"));
     return names;
   }

@@ -99,9 +99,8 @@ public final class CloudRedisProxy implements AutoCloseable {
 
   /** Answers every further command on the open connections with a NOAUTH error. */
   public void expireCredentials() {
-    openConnections.forEach(
-        proxied ->
-            proxied.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
+    openConnections.forEach(proxied ->
+        proxied.replacementCommand = commandFailingWith("NOAUTH Authentication required."));
   }
 
   public void closeConnections() {

@@ -313,11 +313,10 @@ public final class FaultProxy implements AutoCloseable {
   }
 
   private static void resetSocket(Socket socket) {
-    closeQuietly(
-        () -> {
-          socket.setSoLinger(true, 0);
-          socket.close();
-        });
+    closeQuietly(() -> {
+      socket.setSoLinger(true, 0);
+      socket.close();
+    });
   }
 
   @FunctionalInterface

@@ -66,23 +66,22 @@ public final class ScheduledJobAssertions {
     CountDownLatch answered = new CountDownLatch(INSTANCE_COUNT);
     List<Callable<Boolean>> starts = new ArrayList<>();
     for (LeaseLock lock : instances) {
-      starts.add(
-          () -> {
-            tick.await();
-            try {
-              return lock.runIfAcquired(
-                      job,
-                      LeaseOptions.defaults(),
-                      // Hold the lock until every other instance has finished its attempt.
-                      lease -> {
-                        answered.countDown();
-                        answered.await();
-                      })
-                  .ran();
-            } finally {
-              answered.countDown();
-            }
-          });
+      starts.add(() -> {
+        tick.await();
+        try {
+          return lock.runIfAcquired(
+                  job,
+                  LeaseOptions.defaults(),
+                  // Hold the lock until every other instance has finished its attempt.
+                  lease -> {
+                    answered.countDown();
+                    answered.await();
+                  })
+              .ran();
+        } finally {
+          answered.countDown();
+        }
+      });
     }
     int runs = 0;
     for (Future<Boolean> ran : threads.invokeAll(starts)) {

@@ -40,9 +40,8 @@ public final class TransportTesting {
 
   public static Throwable awaitFailure(CompletionStage<?> stage) throws Exception {
     CompletableFuture<Throwable> failed = new CompletableFuture<>();
-    stage.whenComplete(
-        (value, thrown) ->
-            failed.complete(thrown == null ? new AssertionError("expected a failure") : thrown));
+    stage.whenComplete((value, thrown) ->
+        failed.complete(thrown == null ? new AssertionError("expected a failure") : thrown));
     return get(failed);
   }
 

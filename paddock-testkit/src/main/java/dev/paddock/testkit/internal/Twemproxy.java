@@ -37,12 +37,12 @@ public final class Twemproxy implements AutoCloseable {
         Files.writeString(
             folder.resolve("twemproxy.yml"),
             """
-        cache:
-          listen: 127.0.0.1:%d
-          redis: true
-          servers:
-            - 127.0.0.1:%d:1
-        """
+            cache:
+              listen: 127.0.0.1:%d
+              redis: true
+              servers:
+                - 127.0.0.1:%d:1
+            """
                 .formatted(port, backend));
     Path log = folder.resolve("twemproxy.log");
     process =

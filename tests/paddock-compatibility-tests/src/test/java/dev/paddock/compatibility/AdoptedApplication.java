@@ -106,12 +106,11 @@ final class AdoptedApplication implements AdoptedOperations, AutoCloseable {
       SpringApplicationBuilder builder, DataSource database) {
     return builder
         .properties("paddock.outbox.enabled=true", "spring.application.name=shop")
-        .initializers(
-            (GenericApplicationContext context) -> {
-              context.registerBean(DataSource.class, () -> database);
-              context.registerBean(
-                  JdbcTransactionManager.class, () -> new JdbcTransactionManager(database));
-            });
+        .initializers((GenericApplicationContext context) -> {
+          context.registerBean(DataSource.class, () -> database);
+          context.registerBean(
+              JdbcTransactionManager.class, () -> new JdbcTransactionManager(database));
+        });
   }
 
   private String call(String method, String key, Supplier<CompletableFuture<String>> source) {

@@ -48,10 +48,8 @@ final class ClaimGoldenFilesIT {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Application application = new Application(redis.uri())) {
       Format.CLAIMS.snapshot("keys.json").restore(redis.console());
-      assertClaimsHold(
-          (name, token, owner) ->
-              application.send(
-                  FencedWrite.set(name.getBytes(UTF_8), new byte[1], null, token, owner)));
+      assertClaimsHold((name, token, owner) ->
+          application.send(FencedWrite.set(name.getBytes(UTF_8), new byte[1], null, token, owner)));
     }
   }
 

@@ -49,11 +49,10 @@ final class OutboxApplication implements OutboxOperations, AutoCloseable {
   @Override
   public String evictThroughOutbox(String key) {
     new TransactionTemplate(transactions)
-        .executeWithoutResult(
-            status -> {
-              application.evict(key);
-              application.products.clearOffers();
-            });
+        .executeWithoutResult(status -> {
+          application.evict(key);
+          application.products.clearOffers();
+        });
     await().atMost(TIMEOUT).until(database::isDelivered);
     return new TreeSet<>(database.states()).toString();
   }

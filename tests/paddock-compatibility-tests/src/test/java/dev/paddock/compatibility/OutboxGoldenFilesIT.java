@@ -44,13 +44,12 @@ final class OutboxGoldenFilesIT {
               .build()) {
         await()
             .atMost(TIMEOUT)
-            .untilAsserted(
-                () -> {
-                  assertThat(invalidated).allMatch(key -> application.getIfPresent(key) == null);
-                  assertThat(application.cleared.getIfPresent("key")).isNull();
-                  assertThat(handled).containsExactlyInAnyOrder("texts new", "texts claimed");
-                  assertThat(database.isDelivered()).isTrue();
-                });
+            .untilAsserted(() -> {
+              assertThat(invalidated).allMatch(key -> application.getIfPresent(key) == null);
+              assertThat(application.cleared.getIfPresent("key")).isNull();
+              assertThat(handled).containsExactlyInAnyOrder("texts new", "texts claimed");
+              assertThat(database.isDelivered()).isTrue();
+            });
         assertThat(outbox.state().failures()).isZero();
         assertThat(application.getIfPresent("untouched")).isEqualTo("old");
       }

@@ -53,19 +53,18 @@ final class OutboxRollingUpgradeIT {
     // Repeat the round, because every key counts as changed while the change log is new.
     await("a round that caches the untouched key")
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              String evicted = UUID.randomUUID().toString();
-              String untouched = UUID.randomUUID().toString();
-              reader.begin();
-              evictor.evictThroughOutbox(evicted);
-              reader.get(evicted, "snapshot");
-              reader.get(untouched, "snapshot");
-              reader.commit();
+        .until(() -> {
+          String evicted = UUID.randomUUID().toString();
+          String untouched = UUID.randomUUID().toString();
+          reader.begin();
+          evictor.evictThroughOutbox(evicted);
+          reader.get(evicted, "snapshot");
+          reader.get(untouched, "snapshot");
+          reader.commit();
 
-              assertThat(reader.get(evicted, "later")).isEqualTo("later");
-              return reader.get(untouched, "later").equals("snapshot");
-            });
+          assertThat(reader.get(evicted, "later")).isEqualTo("later");
+          return reader.get(untouched, "later").equals("snapshot");
+        });
   }
 
   /**

@@ -67,45 +67,41 @@ record RedisSnapshot(
     long ttl = Application.HOUR.toSeconds();
     List<byte[]> keys = new ArrayList<>();
     List<byte[]> values = new ArrayList<>();
-    strings.forEach(
-        (key, recorded) -> {
-          StringBuilder value = new StringBuilder(recorded);
-          if (recorded.startsWith("PDK1")) {
-            shift(value, SOFT_EXPIRY, DIGITS, age);
-            shift(value, LOAD_START, DIGITS, age);
-          } else if (LEASE_RECORD.matcher(recorded).lookingAt()) {
-            shift(value, LEASE_DEADLINE, DIGITS, age);
-            for (int optional : List.of(NOTED_AT, REPLACED_EXPIRY)) {
-              if (optional < recorded.length() && recorded.charAt(optional) != '-') {
-                shift(value, optional, DIGITS, age);
-              }
-            }
-          } else if (recorded.startsWith("PDL1")) {
-            PERMIT_TIME
-                .matcher(recorded)
-                .results()
-                .forEach(time -> shift(value, time.start(1), time.group(1).length(), age));
+    strings.forEach((key, recorded) -> {
+      StringBuilder value = new StringBuilder(recorded);
+      if (recorded.startsWith("PDK1")) {
+        shift(value, SOFT_EXPIRY, DIGITS, age);
+        shift(value, LOAD_START, DIGITS, age);
+      } else if (LEASE_RECORD.matcher(recorded).lookingAt()) {
+        shift(value, LEASE_DEADLINE, DIGITS, age);
+        for (int optional : List.of(NOTED_AT, REPLACED_EXPIRY)) {
+          if (optional < recorded.length() && recorded.charAt(optional) != '-') {
+            shift(value, optional, DIGITS, age);
           }
-          keys.add(bytes(key));
-          values.add(bytes(value.toString()));
-        });
+        }
+      } else if (recorded.startsWith("PDL1")) {
+        PERMIT_TIME
+            .matcher(recorded)
+            .results()
+            .forEach(time -> shift(value, time.start(1), time.group(1).length(), age));
+      }
+      keys.add(bytes(key));
+      values.add(bytes(value.toString()));
+    });
     redis.command(
         Stream.of(List.of("EVAL", SET_ALL, keys.size()), keys, values, List.of(ttl))
             .flatMap(List::stream)
             .toArray());
-    hashes.forEach(
-        (key, fields) -> {
-          fields.forEach(
-              (field, recorded) -> {
-                StringBuilder value = new StringBuilder(recorded);
-                if (key.equals(CHANGE_LOG)) {
-                  changeLogTimes(field)
-                      .forEach(offset -> shift(value, offset, DIGITS, age * 1_000));
-                }
-                redis.command("HSET", bytes(key), bytes(field), bytes(value.toString()));
-              });
-          redis.command("EXPIRE", bytes(key), ttl);
-        });
+    hashes.forEach((key, fields) -> {
+      fields.forEach((field, recorded) -> {
+        StringBuilder value = new StringBuilder(recorded);
+        if (key.equals(CHANGE_LOG)) {
+          changeLogTimes(field).forEach(offset -> shift(value, offset, DIGITS, age * 1_000));
+        }
+        redis.command("HSET", bytes(key), bytes(field), bytes(value.toString()));
+      });
+      redis.command("EXPIRE", bytes(key), ttl);
+    });
   }
 
   /** The offsets of a field's timestamps, which are in microseconds. */

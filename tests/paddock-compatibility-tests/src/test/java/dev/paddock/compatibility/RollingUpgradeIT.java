@@ -119,13 +119,12 @@ final class RollingUpgradeIT {
   void put_replacesTheValueInTheOtherVersionsNearCache() {
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              first.putNear(key, "first");
-              first.getNear(key, "first");
-              deployment.redis.console().command("DEL", "near:" + key);
-              return first.getNear(key, "not in the near cache").equals("first");
-            });
+        .until(() -> {
+          first.putNear(key, "first");
+          first.getNear(key, "first");
+          deployment.redis.console().command("DEL", "near:" + key);
+          return first.getNear(key, "not in the near cache").equals("first");
+        });
     second.putNear(key, "second");
     await().atMost(TIMEOUT).until(() -> first.getNear(key, "reloaded").equals("second"));
   }

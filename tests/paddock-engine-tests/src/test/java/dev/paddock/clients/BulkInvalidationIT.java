@@ -186,14 +186,13 @@ final class BulkInvalidationIT extends ClientSuite {
     Cache<String, String> writer = filledCache(KEYS);
     Cache<String, String> reader =
         cache(server.uri()).nearMaxEntries(1_000).nearTimeToLive(Duration.ofMinutes(4)).build();
-    until(
-        () -> {
-          KEYS.forEach(reader::getIfPresent);
-          server.console().command("RENAME", "c:k299", "hidden");
-          boolean isNear = reader.getIfPresent("k299") != null;
-          server.console().command("RENAME", "hidden", "c:k299");
-          return isNear;
-        });
+    until(() -> {
+      KEYS.forEach(reader::getIfPresent);
+      server.console().command("RENAME", "c:k299", "hidden");
+      boolean isNear = reader.getIfPresent("k299") != null;
+      server.console().command("RENAME", "hidden", "c:k299");
+      return isNear;
+    });
 
     writer.invalidateAll(KEYS);
 

@@ -121,22 +121,20 @@ final class CacheAsideIT extends ClientSuite {
     static Call start(Callable<@Nullable Object> call) {
       CompletableFuture<@Nullable Object> result = new CompletableFuture<>();
       Thread thread =
-          new Thread(
-              () -> {
-                Throwable thrown = catchThrowable(() -> result.complete(call.call()));
-                result.complete(thrown);
-              });
+          new Thread(() -> {
+            Throwable thrown = catchThrowable(() -> result.complete(call.call()));
+            result.complete(thrown);
+          });
       thread.setDaemon(true);
       thread.start();
       return new Call(thread, result);
     }
 
     Call claimed() {
-      until(
-          () ->
-              thread.getState() == Thread.State.WAITING
-                  && Arrays.stream(thread.getStackTrace())
-                      .anyMatch(frame -> frame.getMethodName().equals("loadOrWait")));
+      until(() ->
+          thread.getState() == Thread.State.WAITING
+              && Arrays.stream(thread.getStackTrace())
+                  .anyMatch(frame -> frame.getMethodName().equals("loadOrWait")));
       return this;
     }
 
@@ -342,10 +340,9 @@ final class CacheAsideIT extends ClientSuite {
     assertThat(first.join()).isNull();
     assertThat(waiters).map(Call::join).containsOnlyNulls();
     assertThat(events)
-        .noneMatch(
-            event ->
-                event instanceof CacheEvent.ExtraLoad extra
-                    && extra.cause() == CacheEvent.ExtraLoad.Cause.HEDGED);
+        .noneMatch(event ->
+            event instanceof CacheEvent.ExtraLoad extra
+                && extra.cause() == CacheEvent.ExtraLoad.Cause.HEDGED);
     assertThat(stored("k")).isNull();
     aside.get("k", TTL, () -> "created");
     assertThat(stored("k")).isEqualTo("created");
@@ -454,14 +451,13 @@ final class CacheAsideIT extends ClientSuite {
   }
 
   private Call refreshOf(CacheAside<String, String> aside) {
-    return loading(
-        () -> {
-          String value = "old";
-          while (loads.get() == 0) {
-            value = aside.get("k", TTL, () -> held("new"));
-          }
-          return value;
-        });
+    return loading(() -> {
+      String value = "old";
+      while (loads.get() == 0) {
+        value = aside.get("k", TTL, () -> held("new"));
+      }
+      return value;
+    });
   }
 
   @Test
@@ -504,18 +500,15 @@ final class CacheAsideIT extends ClientSuite {
             loads.incrementAndGet();
             return result.load();
           };
-      until(
-          () -> {
-            assertThat(aside.get("k", TTL, counted)).isEqualTo("old");
-            return loads.get() > 0;
-          });
+      until(() -> {
+        assertThat(aside.get("k", TTL, counted)).isEqualTo("old");
+        return loads.get() > 0;
+      });
       assertThat(stored("k")).isEqualTo("old");
     }
     assertThat(events)
-        .anyMatch(
-            event ->
-                event instanceof CacheEvent.LoadEnded load
-                    && load.end() == CacheEvent.LoadEnd.FAILED);
+        .anyMatch(event ->
+            event instanceof CacheEvent.LoadEnded load && load.end() == CacheEvent.LoadEnd.FAILED);
   }
 
   @Test

@@ -110,13 +110,12 @@ final class ClosingIT {
     server
         .console()
         .snapshot()
-        .forEach(
-            (key, state) -> {
-              if (!key.toString().startsWith("pdk:lease:")) {
-                assertThat(state.string()).as(key.toString()).startsWith("-".repeat(32));
-                assertThat(state.ttlMillis()).as(key.toString()).isPositive();
-              }
-            });
+        .forEach((key, state) -> {
+          if (!key.toString().startsWith("pdk:lease:")) {
+            assertThat(state.string()).as(key.toString()).startsWith("-".repeat(32));
+            assertThat(state.ttlMillis()).as(key.toString()).isPositive();
+          }
+        });
   }
 
   private Paddock paddock() {

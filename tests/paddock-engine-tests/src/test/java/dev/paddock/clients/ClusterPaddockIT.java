@@ -124,15 +124,14 @@ final class ClusterPaddockIT {
   }
 
   private Future<String> call(Cache<String, String> cache, String key, CountDownLatch gate) {
-    return callers.submit(
-        () ->
-            cache.get(
-                key,
-                k -> {
-                  String value = load(k);
-                  gate.await();
-                  return value;
-                }));
+    return callers.submit(() ->
+        cache.get(
+            key,
+            k -> {
+              String value = load(k);
+              gate.await();
+              return value;
+            }));
   }
 
   private static String get(Future<String> future) throws Exception {
@@ -289,11 +288,10 @@ final class ClusterPaddockIT {
     int inTheOutage = loads(key);
     assertThat(inTheOutage).isBetween(1, 1 + 2 * caches.size());
     cluster.awaitMaster(valueKey(key));
-    until(
-        () -> {
-          caches.get(1).get(key, this::load);
-          return cluster.console().command("GET", valueKey(key)) != null;
-        });
+    until(() -> {
+      caches.get(1).get(key, this::load);
+      return cluster.console().command("GET", valueKey(key)) != null;
+    });
     int healed = loads(key);
     until(() -> caches.get(0).getIfPresent(key) != null);
     assertThat(caches.get(0).get(key, this::load)).isEqualTo("value of " + key);

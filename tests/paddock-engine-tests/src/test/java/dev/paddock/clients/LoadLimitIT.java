@@ -88,10 +88,9 @@ final class LoadLimitIT extends ClientSuite {
         answers.add(threads.submit(() -> cache.get(key, loader)));
       }
     }
-    until(
-        () ->
-            running.get() == 2
-                && fleet.stream().mapToInt(each -> each.loadLimits().get(0).queued()).sum() == 10);
+    until(() ->
+        running.get() == 2
+            && fleet.stream().mapToInt(each -> each.loadLimits().get(0).queued()).sum() == 10);
     open.countDown();
     for (Future<String> answer : answers) {
       assertThat(answer.get()).isEqualTo("v");

@@ -71,21 +71,19 @@ final class ManagedClusterIT extends ClientSuite {
     int slot = RedisClusterProcess.slotOf(key);
     SlotMigration migration = cluster.migrate(slot, cluster.otherMaster(slot));
     migration.begin();
-    closing(
-        () -> {
-          announce("ip");
-          migration.moveAll();
-          migration.finish();
-        });
+    closing(() -> {
+      announce("ip");
+      migration.moveAll();
+      migration.finish();
+    });
     return migration;
   }
 
   private static void announce(String type) {
     cluster
         .nodes()
-        .forEach(
-            node ->
-                node.console().command("CONFIG", "SET", "cluster-preferred-endpoint-type", type));
+        .forEach(node ->
+            node.console().command("CONFIG", "SET", "cluster-preferred-endpoint-type", type));
   }
 
   @ParameterizedTest

@@ -194,16 +194,15 @@ final class ManagedServiceIT extends ClientSuite {
   /** Counts unanswered calls until one succeeds, but not those refused during a slow reconnect. */
   private static int timeoutsOf(Consumer<String> call) {
     AtomicInteger timeouts = new AtomicInteger();
-    until(
-        () -> {
-          try {
-            call.accept("try-" + timeouts);
-            return true;
-          } catch (StoreException e) {
-            timeouts.addAndGet(e.mayHaveHappened() ? 1 : 0);
-            return false;
-          }
-        });
+    until(() -> {
+      try {
+        call.accept("try-" + timeouts);
+        return true;
+      } catch (StoreException e) {
+        timeouts.addAndGet(e.mayHaveHappened() ? 1 : 0);
+        return false;
+      }
+    });
     return timeouts.get();
   }
 
@@ -273,18 +272,18 @@ final class ManagedServiceIT extends ClientSuite {
   void serverThatShardsPublishBySlot_stillInvalidatesNearCaches() {
     String sharded =
         """
-     local real = redis
-     local function sharded(call)
-       return function(name, ...)
-         local channel = ...
-         if name == 'PUBLISH' and channel ~= KEYS[1] and channel ~= KEYS[2] then
-           return {err = 'ERR keys do not hash to the same slot'}
-         end
-         return call(name, ...)
-       end
-     end
-     local redis = {call = sharded(real.call), pcall = sharded(real.pcall)}
-     """;
+        local real = redis
+        local function sharded(call)
+          return function(name, ...)
+            local channel = ...
+            if name == 'PUBLISH' and channel ~= KEYS[1] and channel ~= KEYS[2] then
+              return {err = 'ERR keys do not hash to the same slot'}
+            end
+            return call(name, ...)
+          end
+        end
+        local redis = {call = sharded(real.call), pcall = sharded(real.pcall)}
+        """;
     endpoint.commandRewriter = words -> rewriteScript(words, lua -> sharded + lua);
     until(() -> subscribers().isEmpty());
     Cache<String, String> writer = cache(endpoint.uri()).build();

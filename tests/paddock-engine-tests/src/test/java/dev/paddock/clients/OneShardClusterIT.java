@@ -58,11 +58,10 @@ final class OneShardClusterIT extends ClientSuite {
     await()
         .atMost(LIMIT)
         .ignoreExceptionsInstanceOf(StoreException.class)
-        .untilAsserted(
-            () -> {
-              cache.put("after", "v");
-              assertThat(lock.tryAcquire("job", LEASE)).isPresent();
-            });
+        .untilAsserted(() -> {
+          cache.put("after", "v");
+          assertThat(lock.tryAcquire("job", LEASE)).isPresent();
+        });
     assertThat(replica.command("EXISTS", "c:after")).isEqualTo(1L);
   }
 

@@ -106,12 +106,11 @@ final class PlannedFailoverIT {
 
   private List<Instance> start(List<RedisServerProcess> sentinels) {
     RedisURI.Builder builder = RedisURI.builder().withSentinelMasterId(NAME);
-    sentinels.forEach(
-        each ->
-            builder.withSentinel(
-                RedisURI.Builder.redis("127.0.0.1", each.port())
-                    .withAuthentication(USER, PASSWORD)
-                    .build()));
+    sentinels.forEach(each ->
+        builder.withSentinel(
+            RedisURI.Builder.redis("127.0.0.1", each.port())
+                .withAuthentication(USER, PASSWORD)
+                .build()));
     RedisURI uri = builder.build();
     JedisStore jedis =
         JedisRedis.connectSentinels(

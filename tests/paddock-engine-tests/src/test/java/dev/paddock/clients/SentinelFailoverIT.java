@@ -120,18 +120,17 @@ final class SentinelFailoverIT {
     for (int caller = 0; caller < CALLERS; caller++) {
       for (Member member : members) {
         answers.add(
-            threads.submit(
-                () ->
-                    member.cache.get(
-                        "k",
-                        key -> {
-                          loads.incrementAndGet();
-                          member.enter();
-                          loading.countDown();
-                          release.await();
-                          member.exit();
-                          return "loaded";
-                        })));
+            threads.submit(() ->
+                member.cache.get(
+                    "k",
+                    key -> {
+                      loads.incrementAndGet();
+                      member.enter();
+                      loading.countDown();
+                      release.await();
+                      member.exit();
+                      return "loaded";
+                    })));
       }
     }
     assertThat(loading.await(30, TimeUnit.SECONDS)).isTrue();
@@ -170,14 +169,13 @@ final class SentinelFailoverIT {
    */
   private void healed() {
     AtomicInteger round = new AtomicInteger();
-    until(
-        () -> {
-          String key = "healed-" + round.incrementAndGet();
-          String value = members.get(0).cache.get(key, k -> "new");
-          return "new".equals(value)
-              && Long.valueOf(1).equals(group.primary().console().command("EXISTS", "posts:" + key))
-              && members.stream().allMatch(each -> "new".equals(each.cache.getIfPresent(key)));
-        });
+    until(() -> {
+      String key = "healed-" + round.incrementAndGet();
+      String value = members.get(0).cache.get(key, k -> "new");
+      return "new".equals(value)
+          && Long.valueOf(1).equals(group.primary().console().command("EXISTS", "posts:" + key))
+          && members.stream().allMatch(each -> "new".equals(each.cache.getIfPresent(key)));
+    });
   }
 
   @Test

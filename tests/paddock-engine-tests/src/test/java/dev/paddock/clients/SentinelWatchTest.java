@@ -94,15 +94,14 @@ final class SentinelWatchTest {
 
   private String open() {
     HostPort first = environment.await(watch.start(), SECOND);
-    watch.setPrimaryChangeCallback(
-        host -> {
-          if (refusing) {
-            refusedMoves++;
-            return CompletableFuture.failedFuture(new IOException("it is a replica"));
-          }
-          moves.add(host.name());
-          return CompletableFuture.completedFuture(true);
-        });
+    watch.setPrimaryChangeCallback(host -> {
+      if (refusing) {
+        refusedMoves++;
+        return CompletableFuture.failedFuture(new IOException("it is a replica"));
+      }
+      moves.add(host.name());
+      return CompletableFuture.completedFuture(true);
+    });
     return first.name();
   }
 

@@ -53,11 +53,10 @@ final class SubscriptionFaultsIT extends ClientSuite {
   @Test
   void connectionClosedOnSubscribe_isReplacedWithGrowingPauses() {
     List<Long> attempts = new CopyOnWriteArrayList<>();
-    onSubscribe(
-        () -> {
-          attempts.add(System.nanoTime());
-          return CloudRedisProxy.HANG_UP;
-        });
+    onSubscribe(() -> {
+      attempts.add(System.nanoTime());
+      return CloudRedisProxy.HANG_UP;
+    });
     nearCache();
     until(() -> attempts.size() >= 8);
 
@@ -71,11 +70,10 @@ final class SubscriptionFaultsIT extends ClientSuite {
   @Test
   void subscribe_redisOutOfMemory_logsTheCauseOnce() {
     AtomicInteger refusals = new AtomicInteger();
-    onSubscribe(
-        () -> {
-          refusals.incrementAndGet();
-          return CloudRedisProxy.commandFailingWith(OOM);
-        });
+    onSubscribe(() -> {
+      refusals.incrementAndGet();
+      return CloudRedisProxy.commandFailingWith(OOM);
+    });
     nearCache();
     until(() -> refusals.get() >= 2);
 
@@ -91,11 +89,10 @@ final class SubscriptionFaultsIT extends ClientSuite {
     nearCache();
     until(this::isSubscribed);
     AtomicInteger refusals = new AtomicInteger();
-    onSubscribe(
-        () -> {
-          refusals.incrementAndGet();
-          return CloudRedisProxy.commandFailingWith(OOM);
-        });
+    onSubscribe(() -> {
+      refusals.incrementAndGet();
+      return CloudRedisProxy.commandFailingWith(OOM);
+    });
     endpoint.closeConnections();
     until(() -> refusals.get() >= 1 && !isSubscribed());
     endpoint.commandRewriter = words -> words;

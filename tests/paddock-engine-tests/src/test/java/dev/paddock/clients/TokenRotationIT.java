@@ -53,12 +53,11 @@ final class TokenRotationIT extends ClientSuite {
 
     stores.rotate().run();
 
-    until(
-        () -> {
-          assertCaches(cache, "k");
-          assertLocks(lock, "job");
-          return !server.console().text("CLIENT", "LIST").contains("user=old");
-        });
+    until(() -> {
+      assertCaches(cache, "k");
+      assertLocks(lock, "job");
+      return !server.console().text("CLIENT", "LIST").contains("user=old");
+    });
     server.console().command("ACL", "DELUSER", "old");
     assertCaches(cache, "k");
     assertLocks(lock, "job");

@@ -70,17 +70,16 @@ final class CandidateIT {
   }
 
   private Future<?> campaign(LeaseLock lock) {
-    return threads.submit(
-        () -> {
-          Candidate.campaign(
-              lock,
-              lease -> {
-                Step step = new Step(lock, lease, new CompletableFuture<>());
-                steps.add(step);
-                step.end().get();
-              });
-          return null;
-        });
+    return threads.submit(() -> {
+      Candidate.campaign(
+          lock,
+          lease -> {
+            Step step = new Step(lock, lease, new CompletableFuture<>());
+            steps.add(step);
+            step.end().get();
+          });
+      return null;
+    });
   }
 
   private Step next() throws InterruptedException {

@@ -68,22 +68,19 @@ final class DocExamplesTest {
 
   /** Returns the Markdown files in the repository's root and under {@code docs}. */
   private static List<Path> pages() throws IOException {
-    return files(
-        path ->
-            path.toString().endsWith(".md")
-                && (path.getNameCount() == 1 || path.startsWith("docs")));
+    return files(path ->
+        path.toString().endsWith(".md") && (path.getNameCount() == 1 || path.startsWith("docs")));
   }
 
   private static List<String> testSources(String language) throws IOException {
     List<String> sources = new ArrayList<>();
     String folder = "/src/test/" + language + "/";
     for (Path source :
-        files(
-            path ->
-                path.toString().endsWith(language.equals("java") ? ".java" : ".kt")
-                    && (path.toString().contains(folder)
-                        || path.startsWith("examples")
-                        || path.startsWith("tests/frameworks")))) {
+        files(path ->
+            path.toString().endsWith(language.equals("java") ? ".java" : ".kt")
+                && (path.toString().contains(folder)
+                    || path.startsWith("examples")
+                    || path.startsWith("tests/frameworks")))) {
       sources.add(text(source));
     }
     return sources;

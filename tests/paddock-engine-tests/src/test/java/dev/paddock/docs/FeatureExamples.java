@@ -21,14 +21,13 @@ final class FeatureExamples {
         paddock
             .<Long, Post>cache("pages", JacksonCodec.of(Post.class))
             .tagLag(Duration.ofSeconds(1))
-            .loader(
-                (id, context) -> {
-                  Post post = database.findPost(id);
-                  if (post != null) {
-                    context.tags("author:" + post.author());
-                  }
-                  return post;
-                })
+            .loader((id, context) -> {
+              Post post = database.findPost(id);
+              if (post != null) {
+                context.tags("author:" + post.author());
+              }
+              return post;
+            })
             .build();
     return pages;
   }

@@ -141,17 +141,12 @@ final class RedisAclIT {
   private static void awaitSubscriber(List<RedisServerProcess> nodes, String channel) {
     await()
         .atMost(LONG)
-        .until(
-            () ->
-                nodes.stream()
-                    .anyMatch(
-                        node ->
-                            Stream.of("CHANNELS", "SHARDCHANNELS")
-                                .anyMatch(
-                                    kind ->
-                                        !List.of()
-                                            .equals(
-                                                node.console().command("PUBSUB", kind, channel)))));
+        .until(() ->
+            nodes.stream()
+                .anyMatch(node ->
+                    Stream.of("CHANNELS", "SHARDCHANNELS")
+                        .anyMatch(kind ->
+                            !List.of().equals(node.console().command("PUBSUB", kind, channel)))));
   }
 
   private static void useCaches(
@@ -197,11 +192,10 @@ final class RedisAclIT {
     String line =
         Files.readAllLines(PAGE).stream()
             .filter(row -> row.matches("\\| (common|" + features + ") .*"))
-            .map(
-                row ->
-                    row.replaceFirst(".*`(.+)` \\|", "$1")
-                        .replace("\\|", "|")
-                        .replace("PREFIX", "shop:"))
+            .map(row ->
+                row.replaceFirst(".*`(.+)` \\|", "$1")
+                    .replace("\\|", "|")
+                    .replace("PREFIX", "shop:"))
             .collect(Collectors.joining(" ", "ACL SETUSER app reset on >pw resetchannels ", ""));
     server.console().command((Object[]) line.split(" ", -1));
   }

@@ -58,11 +58,10 @@ final class AdoptedNotificationsTest {
   }
 
   private void delayNotificationsPastTheSignal() {
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE")
-                ? RequestFate.DELIVERED.delayed(SIGNAL_TTL.multipliedBy(5), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE")
+            ? RequestFate.DELIVERED.delayed(SIGNAL_TTL.multipliedBy(5), Duration.ZERO)
+            : RequestFate.DELIVERED);
   }
 
   private void assertAnswered(Claim waiter, String value) {

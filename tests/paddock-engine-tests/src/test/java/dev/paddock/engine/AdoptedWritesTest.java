@@ -124,14 +124,13 @@ final class AdoptedWritesTest {
 
     @Override
     protected CompletionStage<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
-      return run(
-          () -> {
-            List<?> found = (List<?>) fleet.redis.command("KEYS", pattern);
-            sweep
-                .beginBatch(found.stream().map(byte[].class::cast).toList())
-                .forEach(key -> fleet.redis.command("DEL", key));
-            sweep.endBatch();
-          });
+      return run(() -> {
+        List<?> found = (List<?>) fleet.redis.command("KEYS", pattern);
+        sweep
+            .beginBatch(found.stream().map(byte[].class::cast).toList())
+            .forEach(key -> fleet.redis.command("DEL", key));
+        sweep.endBatch();
+      });
     }
 
     @Override
@@ -684,11 +683,10 @@ final class AdoptedWritesTest {
     AdoptedNode node = new AdoptedNode(fleet, "adaptive", ConfirmLoads.AUTO);
     Grant slow = node.grant(K);
     Claim late = node.claim(K);
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("GET")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(100), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("GET")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(100), Duration.ZERO)
+            : RequestFate.DELIVERED);
     fleet.advance(Duration.ofSeconds(6));
     assertThat(late.answer().getNow(null)).as("the hedge").isInstanceOf(Grant.class);
 
@@ -763,13 +761,12 @@ final class AdoptedWritesTest {
     List<String> reads = new ArrayList<>();
     Grant other = a.grant("c::other");
     Grant first = a.grant(K);
-    fleet.redis.setInterceptor(
-        request -> {
-          if (request.name().equals("GET")) {
-            reads.add(request.client());
-          }
-          return RequestFate.DELIVERED.delayed(Duration.ofMillis(1), Duration.ZERO);
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (request.name().equals("GET")) {
+        reads.add(request.client());
+      }
+      return RequestFate.DELIVERED.delayed(Duration.ofMillis(1), Duration.ZERO);
+    });
     a.fill(a.grant("c::alone"), "v");
     assertThat(reads).isEmpty();
 

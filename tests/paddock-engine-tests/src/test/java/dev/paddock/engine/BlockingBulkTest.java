@@ -115,13 +115,12 @@ final class BlockingBulkTest {
   @Test
   void getAll_loaderThrowsACheckedException_failsAllKeysWithItAsTheCause() {
     Exception cause = new IOException("disk");
-    assertThatThrownBy(
-            () ->
-                cache.getAll(
-                    keys(3),
-                    (keys, context) -> {
-                      throw cause;
-                    }))
+    assertThatThrownBy(() ->
+            cache.getAll(
+                keys(3),
+                (keys, context) -> {
+                  throw cause;
+                }))
         .isInstanceOf(BulkLoadException.class)
         .hasMessageContaining("3 of 3 keys of cache c")
         .cause()
@@ -131,14 +130,13 @@ final class BlockingBulkTest {
 
   @Test
   void bulkLoader_requestsOneOfItsOwnKeys_failsAsRecursive() {
-    assertThatThrownBy(
-            () ->
-                cache.getAll(
-                    keys(3),
-                    (keys, context) -> {
-                      assertThat(cache.get("other", key -> "fine")).isEqualTo("fine");
-                      return Map.of("k2", Objects.requireNonNull(cache.get("k2", key -> "never")));
-                    }))
+    assertThatThrownBy(() ->
+            cache.getAll(
+                keys(3),
+                (keys, context) -> {
+                  assertThat(cache.get("other", key -> "fine")).isEqualTo("fine");
+                  return Map.of("k2", Objects.requireNonNull(cache.get("k2", key -> "never")));
+                }))
         .hasRootCauseInstanceOf(RecursiveLoadException.class);
     assertThatThrownBy(() -> cache.get("k1", key -> cache.getAll(keys(3), never()).get("k1")))
         .hasRootCauseInstanceOf(RecursiveLoadException.class);
@@ -228,22 +226,20 @@ final class BlockingBulkTest {
     // Drop k1's lease request, so that the call holds the other two leases but cannot load yet.
     memory
         .redis()
-        .setInterceptor(
-            request ->
-                request.name().startsWith("EVAL")
-                        && new String(request.keys().get(0), UTF_8).equals("d:k1")
-                    ? RequestFate.LOST_REQUEST
-                    : RequestFate.DELIVERED);
+        .setInterceptor(request ->
+            request.name().startsWith("EVAL")
+                    && new String(request.keys().get(0), UTF_8).equals("d:k1")
+                ? RequestFate.LOST_REQUEST
+                : RequestFate.DELIVERED);
     AtomicReference<Thread> thread = new AtomicReference<>();
     FutureTask<Map<String, String>> batch = start(() -> mine.getAll(keys(3), never()), thread);
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () ->
-                memory.redis().snapshot().keySet().stream()
-                        .filter(key -> key.toString().startsWith("pdk:"))
-                        .count()
-                    == 2);
+        .until(() ->
+            memory.redis().snapshot().keySet().stream()
+                    .filter(key -> key.toString().startsWith("pdk:"))
+                    .count()
+                == 2);
     Objects.requireNonNull(thread.get()).interrupt();
     assertThatThrownBy(() -> result(batch)).hasCauseInstanceOf(PaddockInterruptedException.class);
     assertThat(other.get("k0", key -> "by another")).isEqualTo("by another");
@@ -340,11 +336,10 @@ final class BlockingBulkTest {
                   mine.getAll(
                       order,
                       (keys, context) -> {
-                        keys.forEach(
-                            key ->
-                                loads
-                                    .computeIfAbsent(key, absent -> new AtomicInteger())
-                                    .incrementAndGet());
+                        keys.forEach(key ->
+                            loads
+                                .computeIfAbsent(key, absent -> new AtomicInteger())
+                                .incrementAndGet());
                         return echo(keys);
                       }),
               new AtomicReference<>()));

@@ -81,10 +81,9 @@ final class BlockingCallTest {
   private static void awaitWaiting(Thread thread) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () ->
-                thread.getState() == Thread.State.WAITING
-                    || thread.getState() == Thread.State.TIMED_WAITING);
+        .until(() ->
+            thread.getState() == Thread.State.WAITING
+                || thread.getState() == Thread.State.TIMED_WAITING);
   }
 
   @Test
@@ -108,15 +107,14 @@ final class BlockingCallTest {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);
     FutureTask<String> leader =
-        start(
-            () ->
-                cache.get(
-                    "k",
-                    key -> {
-                      loading.countDown();
-                      closed.await();
-                      return "x";
-                    }));
+        start(() ->
+            cache.get(
+                "k",
+                key -> {
+                  loading.countDown();
+                  closed.await();
+                  return "x";
+                }));
     loading.await();
     AtomicReference<Thread> waiting = new AtomicReference<>();
     FutureTask<String> waiter = start(() -> cache.get("k", key -> "never"), waiting);
@@ -138,12 +136,11 @@ final class BlockingCallTest {
             .store(InMemoryPaddock.storeOn(memory.redis(), "another"))
             .commandTimeout(Duration.ofMillis(200))
             .closeOnShutdown(false)
-            .listener(
-                event -> {
-                  if (event instanceof CacheEvent.LoadStarted) {
-                    Objects.requireNonNull(toClose.get()).close();
-                  }
-                })
+            .listener(event -> {
+              if (event instanceof CacheEvent.LoadStarted) {
+                Objects.requireNonNull(toClose.get()).close();
+              }
+            })
             .build()) {
       toClose.set(paddock);
       Cache<String, String> closing = paddock.cache("closing", Codecs.string()).build();
@@ -160,17 +157,16 @@ final class BlockingCallTest {
     List<FutureTask<String>> tasks = new ArrayList<>();
     for (int i = 0; i < 64; i++) {
       tasks.add(
-          start(
-              () -> {
-                asked.countDown();
-                return cache.get(
-                    "k",
-                    key -> {
-                      loads.incrementAndGet();
-                      asked.await();
-                      return "x";
-                    });
-              }));
+          start(() -> {
+            asked.countDown();
+            return cache.get(
+                "k",
+                key -> {
+                  loads.incrementAndGet();
+                  asked.await();
+                  return "x";
+                });
+          }));
     }
     for (FutureTask<String> task : tasks) {
       assertThat(result(task)).isEqualTo("x");
@@ -183,15 +179,14 @@ final class BlockingCallTest {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<String> leader =
-        start(
-            () ->
-                cache.get(
-                    "k",
-                    key -> {
-                      loading.countDown();
-                      finish.await();
-                      return "x";
-                    }));
+        start(() ->
+            cache.get(
+                "k",
+                key -> {
+                  loading.countDown();
+                  finish.await();
+                  return "x";
+                }));
     loading.await();
     AtomicBoolean flag = new AtomicBoolean();
     AtomicReference<Thread> thread = new AtomicReference<>();
@@ -268,15 +263,14 @@ final class BlockingCallTest {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     FutureTask<String> leader =
-        start(
-            () ->
-                cache.get(
-                    "k",
-                    key -> {
-                      loading.countDown();
-                      finish.await();
-                      throw new StackOverflowError("deep");
-                    }));
+        start(() ->
+            cache.get(
+                "k",
+                key -> {
+                  loading.countDown();
+                  finish.await();
+                  throw new StackOverflowError("deep");
+                }));
     loading.await();
     AtomicReference<Thread> thread = new AtomicReference<>();
     FutureTask<String> waiter = start(() -> cache.get("k", key -> "never"), thread);
@@ -292,13 +286,12 @@ final class BlockingCallTest {
   @Test
   void checkedExceptionInLoader_isWrappedInLoadFailedException() {
     Exception cause = new java.io.IOException("disk");
-    assertThatThrownBy(
-            () ->
-                cache.get(
-                    "k",
-                    key -> {
-                      throw cause;
-                    }))
+    assertThatThrownBy(() ->
+            cache.get(
+                "k",
+                key -> {
+                  throw cause;
+                }))
         .isInstanceOf(LoadFailedException.class)
         .hasCause(cause)
         .hasMessageContaining("c:k");
@@ -330,36 +323,35 @@ final class BlockingCallTest {
     for (int t = 0; t < 16; t++) {
       int number = t;
       Thread thread =
-          new Thread(
-              () -> {
-                for (int i = 0; i < 200; i++) {
-                  try {
-                    String key = "k" + i % 3;
-                    if ((i + number) % 7 == 0) {
-                      cache.invalidate(key);
-                    }
-                    String value =
-                        cache.get(
-                            key,
-                            k -> {
-                              running.incrementAndGet();
-                              Thread.onSpinWait();
-                              running.decrementAndGet();
-                              return "x";
-                            });
-                    if (!"x".equals(value)) {
-                      unexpected.add(new AssertionError("got " + value));
-                    }
-                  } catch (PaddockInterruptedException e) {
-                    if (!Thread.interrupted()) {
-                      unexpected.add(new AssertionError("the flag was lost", e));
-                    }
-                  } catch (RuntimeException | Error e) {
-                    unexpected.add(e);
-                  }
+          new Thread(() -> {
+            for (int i = 0; i < 200; i++) {
+              try {
+                String key = "k" + i % 3;
+                if ((i + number) % 7 == 0) {
+                  cache.invalidate(key);
                 }
-                done.countDown();
-              });
+                String value =
+                    cache.get(
+                        key,
+                        k -> {
+                          running.incrementAndGet();
+                          Thread.onSpinWait();
+                          running.decrementAndGet();
+                          return "x";
+                        });
+                if (!"x".equals(value)) {
+                  unexpected.add(new AssertionError("got " + value));
+                }
+              } catch (PaddockInterruptedException e) {
+                if (!Thread.interrupted()) {
+                  unexpected.add(new AssertionError("the flag was lost", e));
+                }
+              } catch (RuntimeException | Error e) {
+                unexpected.add(e);
+              }
+            }
+            done.countDown();
+          });
       thread.setDaemon(true);
       threads.add(thread);
     }
@@ -386,10 +378,8 @@ final class BlockingCallTest {
     FutureTask<String> one =
         start(() -> bounded.get("k", Loader.async(key -> new CompletableFuture<>())));
     FutureTask<Map<String, String>> several =
-        start(
-            () ->
-                bounded.getAll(
-                    List.of("l", "m"), BulkLoader.async(keys -> new CompletableFuture<>())));
+        start(() ->
+            bounded.getAll(List.of("l", "m"), BulkLoader.async(keys -> new CompletableFuture<>())));
     assertThatThrownBy(() -> result(one)).hasCauseInstanceOf(FillTimeoutException.class);
     assertThatThrownBy(() -> result(several)).hasCauseInstanceOf(BulkLoadException.class);
   }

@@ -355,16 +355,14 @@ final class BulkTest {
     List<String> order = keys(24);
     List<String> reversed = new ArrayList<>(order);
     Collections.reverse(reversed);
-    fleet.redis.setInterceptor(
-        request -> {
-          if (!request.runs("-- GET_OR_ACQUIRE:")) {
-            return RequestFate.DELIVERED;
-          }
-          int number = Integer.parseInt(digits(request.keys().get(0)));
-          boolean early = request.client().equals("a") == (number < 12);
-          return RequestFate.DELIVERED.delayed(
-              Duration.ofMillis(early ? 1 : 2), Duration.ofMillis(1));
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (!request.runs("-- GET_OR_ACQUIRE:")) {
+        return RequestFate.DELIVERED;
+      }
+      int number = Integer.parseInt(digits(request.keys().get(0)));
+      boolean early = request.client().equals("a") == (number < 12);
+      return RequestFate.DELIVERED.delayed(Duration.ofMillis(early ? 1 : 2), Duration.ofMillis(1));
+    });
     var first = getAll(a, order);
     var second = getAll(b, reversed);
     fleet.advance(Duration.ofMillis(300));
@@ -694,11 +692,10 @@ final class BulkTest {
   void invalidateAll_someKeysFail_triesAllAndReportsOneCombinedError() {
     Node a = fleet.node("a", Fleet::usual);
     fill(a, keys(4));
-    fleet.redis.setInterceptor(
-        request ->
-            digits(request.keys().get(0)).matches("[12]")
-                ? RequestFate.NOT_SENT
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        digits(request.keys().get(0)).matches("[12]")
+            ? RequestFate.NOT_SENT
+            : RequestFate.DELIVERED);
     var done = a.cache.invalidateAllAsync(List.of("k0", "k1", "k2", "k3", "k3"));
     fleet.advance(Duration.ofSeconds(2));
     assertThat(failure(done))
@@ -719,11 +716,8 @@ final class BulkTest {
   void invalidateAll_failureInAnEarlyChunk_stillProcessesLaterChunks() {
     Node a = fleet.node("a", b -> Fleet.usual(b).maxBulkSize(2));
     fill(a, keys(6));
-    fleet.redis.setInterceptor(
-        request ->
-            digits(request.keys().get(0)).equals("1")
-                ? RequestFate.NOT_SENT
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        digits(request.keys().get(0)).equals("1") ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
     var done = a.cache.invalidateAllAsync(keys(6));
     fleet.advance(Duration.ofSeconds(2));
     assertThat(failure(done)).hasMessageContaining("invalidating 1 of 6 keys of cache c failed");
@@ -837,11 +831,10 @@ final class BulkTest {
   @Test
   void getAll_cancelledBeforeLoading_letsOtherCallersLoadItsKeys() {
     Node a = fleet.node("a", Fleet::usual);
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- GET_OR_ACQUIRE:") && digits(request.keys().get(0)).equals("1")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ofMillis(50))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- GET_OR_ACQUIRE:") && digits(request.keys().get(0)).equals("1")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ofMillis(50))
+            : RequestFate.DELIVERED);
     var answer = getAll(a, keys(3));
     fleet.advance(Duration.ofMillis(20));
     Answer single = a.get("k0");

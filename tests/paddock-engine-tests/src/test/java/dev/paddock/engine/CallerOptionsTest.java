@@ -92,15 +92,14 @@ final class CallerOptionsTest {
             "a",
             b ->
                 b.serveStaleFor(ofHours(1))
-                    .taskDecorator(
-                        task -> {
-                          String captured = TENANT.get();
-                          return () -> {
-                            TENANT.set(captured);
-                            task.run();
-                            TENANT.remove();
-                          };
-                        }));
+                    .taskDecorator(task -> {
+                      String captured = TENANT.get();
+                      return () -> {
+                        TENANT.set(captured);
+                        task.run();
+                        TENANT.remove();
+                      };
+                    }));
     a.put("k", "old");
     a.expire("k");
     TENANT.set("acme");

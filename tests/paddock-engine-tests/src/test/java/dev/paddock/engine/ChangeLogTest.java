@@ -229,11 +229,10 @@ final class ChangeLogTest {
     }
 
     AtomicInteger requests = new AtomicInteger();
-    redis.setInterceptor(
-        request -> {
-          requests.addAndGet(request.runs("CHANGE_LOG") ? 1 : 0);
-          return RequestFate.DELIVERED;
-        });
+    redis.setInterceptor(request -> {
+      requests.addAndGet(request.runs("CHANGE_LOG") ? 1 : 0);
+      return RequestFate.DELIVERED;
+    });
     env.advance(Duration.ofMinutes(1));
 
     assertThat(requests).hasValue(1);

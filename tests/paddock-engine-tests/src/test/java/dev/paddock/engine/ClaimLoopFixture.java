@@ -80,15 +80,14 @@ abstract class ClaimLoopFixture {
               .withDeferredPuts(holdsPuts);
       new ClaimLoop<>(this, () -> caller, null, null)
           .getAsync(this::load, new CompletableFuture<>())
-          .whenComplete(
-              (value, failure) -> {
-                Throwable thrown = failure == null ? null : FutureErrors.unwrap(failure);
-                answer =
-                    thrown instanceof ClaimLoop.SharedFailureException passed
-                        ? passed.failure()
-                        : thrown == null ? value : thrown;
-                took = Duration.ofNanos(fleet.env.nanoTime() - startNanos);
-              });
+          .whenComplete((value, failure) -> {
+            Throwable thrown = failure == null ? null : FutureErrors.unwrap(failure);
+            answer =
+                thrown instanceof ClaimLoop.SharedFailureException passed
+                    ? passed.failure()
+                    : thrown == null ? value : thrown;
+            took = Duration.ofNanos(fleet.env.nanoTime() - startNanos);
+          });
       fleet.env.run();
       return this;
     }
@@ -198,10 +197,9 @@ abstract class ClaimLoopFixture {
 
   static void assertOwnOutcomes(List<Request> calls, Duration within) {
     assertThat(calls)
-        .allSatisfy(
-            call -> {
-              assertThat(call.answer).isSameAs(call.own);
-              assertThat(call.took).isLessThanOrEqualTo(within);
-            });
+        .allSatisfy(call -> {
+          assertThat(call.answer).isSameAs(call.own);
+          assertThat(call.took).isLessThanOrEqualTo(within);
+        });
   }
 }

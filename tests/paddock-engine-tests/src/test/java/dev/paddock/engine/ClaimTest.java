@@ -204,12 +204,11 @@ final class ClaimTest {
     Claim[] first = new Claim[1];
     fleet.paddockSettings =
         builder ->
-            builder.listener(
-                event -> {
-                  if (event instanceof CacheEvent.LoadStarted) {
-                    first[0].answer().cancel(false);
-                  }
-                });
+            builder.listener(event -> {
+              if (event instanceof CacheEvent.LoadStarted) {
+                first[0].answer().cancel(false);
+              }
+            });
     AdoptedNode a = limitedToOneLoad();
     first[0] = a.protector.claim(bytes("k"), true, null, Claimant.UNKNOWN);
     Claim second = a.protector.claim(bytes("k"), true, null, Claimant.UNKNOWN);

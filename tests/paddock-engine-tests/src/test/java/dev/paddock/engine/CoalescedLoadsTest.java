@@ -177,11 +177,10 @@ final class CoalescedLoadsTest {
 
     assertThat(asked).hasSize(1);
     assertThat(all)
-        .allSatisfy(
-            answer ->
-                assertThat(answer.error)
-                    .isInstanceOf(LoadFailedException.class)
-                    .hasRootCauseMessage("no database"));
+        .allSatisfy(answer ->
+            assertThat(answer.error)
+                .isInstanceOf(LoadFailedException.class)
+                .hasRootCauseMessage("no database"));
   }
 
   @Test

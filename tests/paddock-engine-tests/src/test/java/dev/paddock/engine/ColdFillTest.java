@@ -85,11 +85,10 @@ final class ColdFillTest {
   void coldKey_callersArrivingDuringLeaseAcquisition_sendNoCommands() {
     Node a = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- GET_OR_ACQUIRE:")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ofMillis(50))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- GET_OR_ACQUIRE:")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ofMillis(50))
+            : RequestFate.DELIVERED);
     Answer first = a.get("k");
     fleet.advance(Duration.ofMillis(20));
     List<Answer> more = a.getMany("k", 50);

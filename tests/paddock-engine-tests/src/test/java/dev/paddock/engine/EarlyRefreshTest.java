@@ -192,13 +192,11 @@ final class EarlyRefreshTest {
     }
     assertThat(node.events(CacheEvent.RefreshTooEarly.class))
         .singleElement()
-        .satisfies(
-            told -> {
-              assertThat(told.gap()).isGreaterThan(Duration.ofSeconds(5));
-              // Allow for rounding, because the TTL is derived from times in whole milliseconds.
-              assertThat(told.timeToLive())
-                  .isBetween(Duration.ofMillis(9_998), Duration.ofSeconds(10));
-            });
+        .satisfies(told -> {
+          assertThat(told.gap()).isGreaterThan(Duration.ofSeconds(5));
+          // Allow for rounding, because the TTL is derived from times in whole milliseconds.
+          assertThat(told.timeToLive()).isBetween(Duration.ofMillis(9_998), Duration.ofSeconds(10));
+        });
     assertThat(fleet.source.loads).isGreaterThanOrEqualTo(16);
   }
 }

@@ -29,12 +29,11 @@ final class EventPairsTest {
     fleet.advance(Duration.ofSeconds(1));
     assertThat(a.events(CacheEvent.LeaseEnded.class))
         .singleElement()
-        .satisfies(
-            ended -> {
-              assertThat(ended.leaseTime()).isEqualTo(Duration.ofSeconds(1));
-              assertThat(ended.held()).isBetween(Fleet.LOAD, Fleet.LOAD.plusMillis(20));
-              assertThat(ended.margin()).isEqualTo(ended.leaseTime().minus(ended.held()));
-            });
+        .satisfies(ended -> {
+          assertThat(ended.leaseTime()).isEqualTo(Duration.ofSeconds(1));
+          assertThat(ended.held()).isBetween(Fleet.LOAD, Fleet.LOAD.plusMillis(20));
+          assertThat(ended.margin()).isEqualTo(ended.leaseTime().minus(ended.held()));
+        });
   }
 
   @Test
@@ -45,11 +44,10 @@ final class EventPairsTest {
     fleet.advance(Duration.ofSeconds(10));
     assertThat(a.events(CacheEvent.LeaseEnded.class))
         .singleElement()
-        .satisfies(
-            ended -> {
-              assertThat(ended.held()).isGreaterThanOrEqualTo(Duration.ofMillis(2_500));
-              assertThat(ended.margin()).isNegative();
-            });
+        .satisfies(ended -> {
+          assertThat(ended.held()).isGreaterThanOrEqualTo(Duration.ofMillis(2_500));
+          assertThat(ended.margin()).isNegative();
+        });
   }
 
   @Test

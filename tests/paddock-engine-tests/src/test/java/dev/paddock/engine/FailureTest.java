@@ -211,11 +211,10 @@ final class FailureTest {
     Node b = fleet.node("b", s -> Fleet.usual(s).maxWait(Duration.ofSeconds(20)));
     fleet.source.takes = Duration.ofSeconds(4);
     AtomicInteger extensions = new AtomicInteger();
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- EXTEND:") && extensions.incrementAndGet() % 2 == 1
-                ? RequestFate.NOT_SENT
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- EXTEND:") && extensions.incrementAndGet() % 2 == 1
+            ? RequestFate.NOT_SENT
+            : RequestFate.DELIVERED);
     a.get("k");
     fleet.env.run();
     b.get("k");
@@ -235,21 +234,19 @@ final class FailureTest {
     fleet.source.onLoad =
         context -> {
           lost.add(context.isLeaseLost());
-          context.onLeaseLost(
-              () -> {
-                toldAt.add(fleet.env.elapsedNanos());
-                lost.add(context.isLeaseLost());
-              });
+          context.onLeaseLost(() -> {
+            toldAt.add(fleet.env.elapsedNanos());
+            lost.add(context.isLeaseLost());
+          });
         };
     long start = fleet.env.elapsedNanos();
     Answer slow = a.get("k");
     fleet.env.run();
     fleet.source.onLoad = null;
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("a") && request.runs("-- EXTEND:")
-                ? RequestFate.LOST_REQUEST
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("a") && request.runs("-- EXTEND:")
+            ? RequestFate.LOST_REQUEST
+            : RequestFate.DELIVERED);
     fleet.source.change();
     fleet.source.takes = Fleet.LOAD;
     Answer other = b.get("k");
@@ -294,15 +291,14 @@ final class FailureTest {
     fleet.source.onLoad =
         context -> context.onLeaseLost(() -> toldAt.add(fleet.env.elapsedNanos()));
     AtomicInteger renewals = new AtomicInteger();
-    fleet.redis.setInterceptor(
-        request -> {
-          if (!request.runs("-- EXTEND:")) {
-            return RequestFate.DELIVERED;
-          }
-          return renewals.incrementAndGet() == 1
-              ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(500))
-              : RequestFate.LOST_REQUEST;
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (!request.runs("-- EXTEND:")) {
+        return RequestFate.DELIVERED;
+      }
+      return renewals.incrementAndGet() == 1
+          ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(500))
+          : RequestFate.LOST_REQUEST;
+    });
     long asked = fleet.env.elapsedNanos();
     a.get("k");
     fleet.advance(Duration.ofSeconds(6));
@@ -410,18 +406,16 @@ final class FailureTest {
     Node a = fleet.node("a", Fleet::usual);
     var loud =
         dev.paddock.Paddock.newBuilder()
-            .store(
-                (environment, options) ->
-                    fleet.env.await(
-                        dev.paddock.redis.internal.store.RedisFillStore.openAsync(
-                            fleet.redis.connect("loud", fleet.env), fleet.env, options),
-                        Duration.ofSeconds(1)))
+            .store((environment, options) ->
+                fleet.env.await(
+                    dev.paddock.redis.internal.store.RedisFillStore.openAsync(
+                        fleet.redis.connect("loud", fleet.env), fleet.env, options),
+                    Duration.ofSeconds(1)))
             .environment(fleet.env)
             .closeOnShutdown(false)
-            .listener(
-                event -> {
-                  throw new IllegalStateException("listener");
-                })
+            .listener(event -> {
+              throw new IllegalStateException("listener");
+            })
             .build();
     dev.paddock.Cache<String, String> cache = loud.cache("c", dev.paddock.Codecs.string()).build();
     Answer answer = a.watch("k", cache.getAsync("k", fleet.source.loader()));
@@ -437,10 +431,9 @@ final class FailureTest {
             "k",
             a.cache.getAsync(
                 "k",
-                dev.paddock.Loader.<String, String>async(
-                    key ->
-                        java.util.concurrent.CompletableFuture.failedFuture(
-                            new StackOverflowError()))));
+                dev.paddock.Loader.<String, String>async(key ->
+                    java.util.concurrent.CompletableFuture.failedFuture(
+                        new StackOverflowError()))));
     fleet.advance(Duration.ofSeconds(1));
     assertThat(answer.error)
         .isInstanceOf(LoadFailedException.class)

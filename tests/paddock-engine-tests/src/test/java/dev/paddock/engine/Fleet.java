@@ -91,18 +91,17 @@ final class Fleet {
   void checkLeaseKeys() {
     redis
         .snapshot()
-        .forEach(
-            (key, state) -> {
-              // Allow a TTL of 0, which a key has in its last millisecond. A key without a TTL
-              // reports -1.
-              if (isReceipt(key, state)) {
-                assertThat(state.ttlMillis())
-                    .as("TTL of %s", key)
-                    .isBetween(0L, Duration.ofDays(30).toMillis());
-              } else if (key.toString().startsWith("pdk:") && !isBarrier(key.toString())) {
-                assertThat(state.ttlMillis()).as("TTL of %s", key).isBetween(0L, 3_000_000L);
-              }
-            });
+        .forEach((key, state) -> {
+          // Allow a TTL of 0, which a key has in its last millisecond. A key without a TTL
+          // reports -1.
+          if (isReceipt(key, state)) {
+            assertThat(state.ttlMillis())
+                .as("TTL of %s", key)
+                .isBetween(0L, Duration.ofDays(30).toMillis());
+          } else if (key.toString().startsWith("pdk:") && !isBarrier(key.toString())) {
+            assertThat(state.ttlMillis()).as("TTL of %s", key).isBetween(0L, 3_000_000L);
+          }
+        });
   }
 
   /** Matches receipts and unconfirmed-value records, both of which last as long as their value. */
@@ -280,12 +279,11 @@ final class Fleet {
       this.startNanos = startNanos;
       this.future = future;
       var unused =
-          future.whenComplete(
-              (value, failure) -> {
-                completions++;
-                endNanos = env.elapsedNanos();
-                error = failure;
-              });
+          future.whenComplete((value, failure) -> {
+            completions++;
+            endNanos = env.elapsedNanos();
+            error = failure;
+          });
     }
 
     boolean isDone() {

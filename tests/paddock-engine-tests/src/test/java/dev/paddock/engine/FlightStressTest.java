@@ -73,43 +73,41 @@ final class FlightStressTest {
       SplittableRandom random = new SplittableRandom(SEED + t);
       boolean writes = t % 2 == 0;
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  for (int i = 0; i < CALLS; i++) {
-                    int key = random.nextInt(KEYS);
-                    switch (writes ? random.nextInt(8) : random.nextInt(4, 10)) {
-                      case 0, 1, 2, 3 -> change(key);
-                      case 4, 5, 8 -> {
-                        calls.incrementAndGet();
-                        int least = told.get(key);
-                        int quiet = quiet(key);
-                        CompletableFuture<?> answer =
-                            cache
-                                .getAsync("k" + key, (k, context) -> load(key, quiet, false))
-                                .thenAccept(
-                                    value -> {
-                                      answers.incrementAndGet();
-                                      checkAge(key, value, least);
-                                    });
-                        if (random.nextBoolean()) {
-                          answer.get(60, TimeUnit.SECONDS);
-                        }
-                      }
-                      default -> {
-                        int least = told.get(key);
-                        // A thread that has just invalidated the key loads beside the others.
-                        int quiet = writes ? -1 : quiet(key);
-                        checkAge(key, cache.get("k" + key, k -> load(key, quiet, true)), least);
-                      }
+          new Thread(() -> {
+            try {
+              for (int i = 0; i < CALLS; i++) {
+                int key = random.nextInt(KEYS);
+                switch (writes ? random.nextInt(8) : random.nextInt(4, 10)) {
+                  case 0, 1, 2, 3 -> change(key);
+                  case 4, 5, 8 -> {
+                    calls.incrementAndGet();
+                    int least = told.get(key);
+                    int quiet = quiet(key);
+                    CompletableFuture<?> answer =
+                        cache
+                            .getAsync("k" + key, (k, context) -> load(key, quiet, false))
+                            .thenAccept(value -> {
+                              answers.incrementAndGet();
+                              checkAge(key, value, least);
+                            });
+                    if (random.nextBoolean()) {
+                      answer.get(60, TimeUnit.SECONDS);
                     }
                   }
-                } catch (Exception | Error e) {
-                  failure.compareAndSet(null, e);
-                } finally {
-                  done.countDown();
+                  default -> {
+                    int least = told.get(key);
+                    // A thread that has just invalidated the key loads beside the others.
+                    int quiet = writes ? -1 : quiet(key);
+                    checkAge(key, cache.get("k" + key, k -> load(key, quiet, true)), least);
+                  }
                 }
-              });
+              }
+            } catch (Exception | Error e) {
+              failure.compareAndSet(null, e);
+            } finally {
+              done.countDown();
+            }
+          });
       thread.setDaemon(true);
       thread.start();
     }

@@ -57,11 +57,10 @@ final class LifecycleTest {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(60)));
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(60)));
     fleet.countFromHere();
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("a") && request.runs("-- GET_OR_ACQUIRE:")
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(300))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("a") && request.runs("-- GET_OR_ACQUIRE:")
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(300))
+            : RequestFate.DELIVERED);
     Answer unlucky = a.get("k");
     fleet.advance(Duration.ofMillis(10));
     a.close();
@@ -171,14 +170,12 @@ final class LifecycleTest {
     CompletableFuture<String> first = a.cache.getAsync("k", fleet.source.loader());
     AtomicReference<Answer> retried = new AtomicReference<>();
     var unused =
-        first.whenComplete(
-            (value, error) -> {
-              fleet.source.failure = null;
-              retried.set(
-                  a.watch(
-                      "k",
-                      a.cache.getAsync("k", fleet.source.loader(), a.cache.options().bypass())));
-            });
+        first.whenComplete((value, error) -> {
+          fleet.source.failure = null;
+          retried.set(
+              a.watch(
+                  "k", a.cache.getAsync("k", fleet.source.loader(), a.cache.options().bypass())));
+        });
     fleet.advance(Duration.ofSeconds(1));
     assertThat(first).isCompletedExceptionally();
     assertThat(Objects.requireNonNull(retried.get()).value()).isEqualTo("v1");

@@ -48,20 +48,18 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
     source.takes = ofSeconds(2);
     cold(a, 2);
     pass(10);
-    fleet.redis.setInterceptor(
-        request ->
-            RequestFate.DELIVERED.delayed(
-                ofMillis(request.client().equals("a") ? 100 : 0), Duration.ZERO));
+    fleet.redis.setInterceptor(request ->
+        RequestFate.DELIVERED.delayed(
+            ofMillis(request.client().equals("a") ? 100 : 0), Duration.ZERO));
     if (fault.equals("restart")) {
       fleet.redis.restartEmpty();
     } else {
       fleet.redis.flushAll();
     }
     if (fault.endsWith("process")) {
-      fleet.redis.setInterceptor(
-          request ->
-              RequestFate.DELIVERED.delayed(
-                  ofMillis(request.client().equals("c") ? 0 : 100), Duration.ZERO));
+      fleet.redis.setInterceptor(request ->
+          RequestFate.DELIVERED.delayed(
+              ofMillis(request.client().equals("c") ? 0 : 100), Duration.ZERO));
       b = node("c", 2);
     }
     List<Answer> answers = cold(b, 2);
@@ -90,18 +88,17 @@ final class LoadLimitFaultTest extends LoadLimitSuite {
     Node b = node("b", 1);
     fleet.redis.setOutOfMemory(fault.equals("full"));
     AtomicBoolean lose = new AtomicBoolean(fault.equals("lost reply"));
-    fleet.redis.setInterceptor(
-        request -> {
-          if (!request.runs("-- PERMITS:")) {
-            return RequestFate.DELIVERED;
-          }
-          if (request.client().equals("b") && lose.getAndSet(false)) {
-            return RequestFate.LOST_REPLY;
-          }
-          return fault.equals("repeated reports")
-              ? RequestFate.DELIVERED.repeated(ofMillis(50))
-              : RequestFate.DELIVERED;
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (!request.runs("-- PERMITS:")) {
+        return RequestFate.DELIVERED;
+      }
+      if (request.client().equals("b") && lose.getAndSet(false)) {
+        return RequestFate.LOST_REPLY;
+      }
+      return fault.equals("repeated reports")
+          ? RequestFate.DELIVERED.repeated(ofMillis(50))
+          : RequestFate.DELIVERED;
+    });
     List<Answer> answers = cold(a, 6);
     pass(10);
     answers.addAll(cold(b, 6));

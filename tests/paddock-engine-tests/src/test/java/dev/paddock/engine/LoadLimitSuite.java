@@ -78,12 +78,11 @@ abstract class LoadLimitSuite {
       return source
           .loader()
           .loadAsync(first, context.of(first))
-          .thenApply(
-              value -> {
-                Map<String, String> values = new HashMap<>();
-                wanted.forEach(key -> values.put(key, value));
-                return values;
-              });
+          .thenApply(value -> {
+            Map<String, String> values = new HashMap<>();
+            wanted.forEach(key -> values.put(key, value));
+            return values;
+          });
     };
   }
 

@@ -75,11 +75,10 @@ final class LoadLimitTest extends LoadLimitSuite {
     cold(a, 50);
     pass(5);
     AtomicInteger reports = new AtomicInteger();
-    fleet.redis.setInterceptor(
-        request -> {
-          reports.addAndGet(request.runs("-- PERMITS:") ? 1 : 0);
-          return RequestFate.DELIVERED;
-        });
+    fleet.redis.setInterceptor(request -> {
+      reports.addAndGet(request.runs("-- PERMITS:") ? 1 : 0);
+      return RequestFate.DELIVERED;
+    });
     pass(3000);
     assertThat(reports).hasValue(1);
     fleet.redis.resetCommandCounts();
@@ -106,11 +105,10 @@ final class LoadLimitTest extends LoadLimitSuite {
   void callerCancelledDuringAPermitRequest_takesNoQueueSlot(boolean several) {
     Node a = node("a", 1, builder -> builder.maxQueuedLoads(1));
     var end = occupy(node("b", 1));
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- PERMITS:")
-                ? RequestFate.DELIVERED.delayed(ofMillis(1), ofMillis(400))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- PERMITS:")
+            ? RequestFate.DELIVERED.delayed(ofMillis(1), ofMillis(400))
+            : RequestFate.DELIVERED);
     // This call's permit request is slow, so the second and third calls share the next request.
     var first = a.cache.getAsync("first", source.loader());
     pass(10);

@@ -97,11 +97,10 @@ final class LostLoadsTest {
   @Test
   void loadsAbandonedBeforeACallerArrived_doNotShortenItsWait() {
     Duration lag = Duration.ofMillis(1);
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b")
-                ? RequestFate.DELIVERED.delayed(lag, lag)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b")
+            ? RequestFate.DELIVERED.delayed(lag, lag)
+            : RequestFate.DELIVERED);
     Grant holder = a.grant("k");
     Claim leaving = b.claim("k");
     holder = giveUpAndRetry(holder);
@@ -187,9 +186,8 @@ final class LostLoadsTest {
     fleet.advance(MOMENT);
 
     assertThat(waiters)
-        .allSatisfy(
-            waiter ->
-                assertThat(waiter.answer().getNow(null)).isInstanceOf(Claim.NotGranted.class));
+        .allSatisfy(waiter ->
+            assertThat(waiter.answer().getNow(null)).isInstanceOf(Claim.NotGranted.class));
   }
 
   @Test

@@ -327,10 +327,9 @@ final class LostMarkersTest {
             .environment(fleet.env)
             .closeOnShutdown(false)
             .startWithoutStore(true)
-            .store(
-                (env, options) ->
-                    Optional.ofNullable(reachable.get())
-                        .orElseThrow(() -> StoreFailures.noEffect("unreachable")))
+            .store((env, options) ->
+                Optional.ofNullable(reachable.get())
+                    .orElseThrow(() -> StoreFailures.noEffect("unreachable")))
             .build();
     var unsent = late.cache("c", Codecs.string()).tagLag(lag).build().invalidateTagAsync("red");
     fleet.advance(SECOND);
@@ -394,11 +393,10 @@ final class LostMarkersTest {
       String marker) {
     Node a = node();
     put(a, "k", "red");
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- PUT:")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- PUT:")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ZERO)
+            : RequestFate.DELIVERED);
     var first = a.cache.putAsync("k", "first");
     var queued = a.cache.putAsync("k", "queued", a.cache.options().tags("red"));
     invalidate(a, marker);
@@ -444,11 +442,10 @@ final class LostMarkersTest {
   @Test
   void tagInvalidationRecordUnreachable_repeatedReadsLoadOnlyTwice() {
     Node a = node();
-    fleet.redis.setInterceptor(
-        request ->
-            request.keys().stream().anyMatch(key -> StoreKey.of(key).toString().equals(TAG))
-                ? RequestFate.NOT_SENT
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.keys().stream().anyMatch(key -> StoreKey.of(key).toString().equals(TAG))
+            ? RequestFate.NOT_SENT
+            : RequestFate.DELIVERED);
 
     for (int i = 0; i < 4; i++) {
       assertThat(load(a, "k").value()).isEqualTo("v1");
@@ -485,11 +482,10 @@ final class LostMarkersTest {
       load(a, "k");
     }
     assertThat(a.events(CacheEvent.NearHit.class)).isNotEmpty();
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(50), Duration.ZERO)
+            : RequestFate.DELIVERED);
     invalidate(node(), TAG);
     lose(TAG);
     fleet.advance(Duration.ofMillis(60));

@@ -219,12 +219,11 @@ final class MeasuredLeaseTest {
     load(a, 200, Duration.ofMillis(900));
     assertThat(a.events(CacheEvent.LeaseTooShort.class))
         .singleElement()
-        .satisfies(
-            told -> {
-              assertThat(told.leaseTime()).isEqualTo(Duration.ofSeconds(1));
-              assertThat(told.part()).isEqualTo(1.0);
-              assertThat(told.key()).isEqualTo("c:k49");
-            });
+        .satisfies(told -> {
+          assertThat(told.leaseTime()).isEqualTo(Duration.ofSeconds(1));
+          assertThat(told.part()).isEqualTo(1.0);
+          assertThat(told.key()).isEqualTo("c:k49");
+        });
     fleet.advance(Duration.ofMinutes(10));
     load(a, 50, Duration.ofMillis(900));
     assertThat(a.events(CacheEvent.LeaseTooShort.class)).hasSize(2);

@@ -58,9 +58,8 @@ final class NearCacheTest {
   }
 
   private void loseMessages() {
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
   }
 
   @Test
@@ -147,13 +146,12 @@ final class NearCacheTest {
     fleet.advance(Duration.ofMillis(10));
     a.lookup("k");
     int[] messages = {0};
-    fleet.redis.setInterceptor(
-        request -> {
-          if (request.name().equals("MESSAGE")) {
-            messages[0]++;
-          }
-          return RequestFate.DELIVERED;
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (request.name().equals("MESSAGE")) {
+        messages[0]++;
+      }
+      return RequestFate.DELIVERED;
+    });
     b.get("cold");
     fleet.advance(Duration.ofSeconds(1));
     assertThat(messages[0]).isZero();
@@ -169,11 +167,10 @@ final class NearCacheTest {
     nodes.add(b);
     fleet.advance(NEAR);
     // Delay the reply to process a's GET, so that the change and its notification overtake it.
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("GET") && request.client().equals("a")
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(900))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("GET") && request.client().equals("a")
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(900))
+            : RequestFate.DELIVERED);
     Answer slow = a.get("k");
     fleet.env.run();
     b.put("k", "v1");

@@ -114,15 +114,14 @@ final class OverloadTest {
       CountDownLatch proceed = new CountDownLatch(1);
       var children =
           IntStream.range(0, 300)
-              .mapToObj(
-                  i ->
-                      cache.getAsync(
-                          "k" + i,
-                          key -> {
-                            saturated.countDown();
-                            proceed.await();
-                            return cache.getAsync("parent", parent -> "p").get();
-                          }))
+              .mapToObj(i ->
+                  cache.getAsync(
+                      "k" + i,
+                      key -> {
+                        saturated.countDown();
+                        proceed.await();
+                        return cache.getAsync("parent", parent -> "p").get();
+                      }))
               .toList();
       saturated.await();
       var queued = cache.getAsync("parent", key -> "p");

@@ -47,12 +47,11 @@ final class PermitWaitTest extends ClaimLoopFixture {
   private void assertFailedWithin(List<Request> calls, Duration time) {
     fleet.advance(ofSeconds(60));
     assertThat(calls)
-        .allSatisfy(
-            call -> {
-              assertThat(call.answer)
-                  .isInstanceOfAny(SQLTimeoutException.class, TooManyLoadsException.class);
-              assertThat(call.took).isLessThanOrEqualTo(time);
-            });
+        .allSatisfy(call -> {
+          assertThat(call.answer)
+              .isInstanceOfAny(SQLTimeoutException.class, TooManyLoadsException.class);
+          assertThat(call.took).isLessThanOrEqualTo(time);
+        });
   }
 
   @ParameterizedTest

@@ -73,12 +73,10 @@ final class RefreshingCallerTest {
             load ->
                 method
                     .apply(load)
-                    .thenApply(
-                        value -> {
-                          load.fill(
-                              bytes(value), TTL, CompletableFuture.completedFuture(true), false);
-                          return value;
-                        }),
+                    .thenApply(value -> {
+                      load.fill(bytes(value), TTL, CompletableFuture.completedFuture(true), false);
+                      return value;
+                    }),
             new CompletableFuture<>());
   }
 

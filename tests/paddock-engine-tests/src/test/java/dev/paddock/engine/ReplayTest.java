@@ -209,13 +209,12 @@ final class ReplayTest {
   @ParameterizedTest
   @EnumSource
   void whileAnInvalidationIsQueued_noReadMethodReturnsTheOldValue(Change change) {
-    startTagged(
-        builder ->
-            builder
-                .nearMaxEntries(10)
-                .serveStaleFor(ofHours(1))
-                .failSafeFor(ofHours(2))
-                .outageTimeToLive(ZERO));
+    startTagged(builder ->
+        builder
+            .nearMaxEntries(10)
+            .serveStaleFor(ofHours(1))
+            .failSafeFor(ofHours(2))
+            .outageTimeToLive(ZERO));
     refuse(ReplayTest::isChange);
     fails(change.apply(a));
     assertThat(await(a.cache.getIfPresentAsync("k"))).isNull();
@@ -385,13 +384,12 @@ final class ReplayTest {
             .environment(fleet.env)
             .closeOnShutdown(false)
             .startWithoutStore(true)
-            .store(
-                (env, options) -> {
-                  if (fleet.env.elapsedNanos() < reachableAt) {
-                    throw StoreFailures.noEffect("unreachable");
-                  }
-                  return stores.get(0);
-                })
+            .store((env, options) -> {
+              if (fleet.env.elapsedNanos() < reachableAt) {
+                throw StoreFailures.noEffect("unreachable");
+              }
+              return stores.get(0);
+            })
             .build();
     fails(late.cache("c", Codecs.string()).build().invalidateAsync("k"));
     fleet.advance(ofSeconds(5));
@@ -501,11 +499,10 @@ final class ReplayTest {
   @Tag("ci")
   void invalidationRejectedForTooManyCalls_isNotUndoneByAnEarlierPut(Change change) {
     start(builder -> builder);
-    network(
-        request ->
-            isBad(request)
-                ? RequestFate.LOST_REQUEST
-                : RequestFate.DELIVERED.delayed(ofMillis(20), ZERO));
+    network(request ->
+        isBad(request)
+            ? RequestFate.LOST_REQUEST
+            : RequestFate.DELIVERED.delayed(ofMillis(20), ZERO));
     var first = a.cache.putAsync("k", "first");
     var second = a.cache.putAsync("k", "second");
     for (int i = 0; i < 250_000; i++) {
@@ -519,13 +516,12 @@ final class ReplayTest {
 
   @Test
   void retryQueueOverflow_withoutTags_reloadsAKeyWhoseInvalidationWasDroppedAndKeepsOthers() {
-    start(
-        builder ->
-            builder
-                .maxQueuedInvalidations(1)
-                .returnWhenQueued(true)
-                .nearMaxEntries(10)
-                .serveStaleFor(ofHours(1)));
+    start(builder ->
+        builder
+            .maxQueuedInvalidations(1)
+            .returnWhenQueued(true)
+            .nearMaxEntries(10)
+            .serveStaleFor(ofHours(1)));
     down();
     a.invalidate("first");
     assertThat(logOf(() -> fails(Change.INVALIDATE.apply(a))))

@@ -85,11 +85,10 @@ final class RollingUpgradeTest {
     Cache<String, String> v2 = cache(newer, 2);
     List<Answer> answers =
         IntStream.range(0, 20)
-            .mapToObj(
-                i ->
-                    i % 2 == 0
-                        ? older.watch("k", v1.getAsync("k", fleet.source.loader()))
-                        : newer.watch("k", v2.getAsync("k", fleet.source.loader())))
+            .mapToObj(i ->
+                i % 2 == 0
+                    ? older.watch("k", v1.getAsync("k", fleet.source.loader()))
+                    : newer.watch("k", v2.getAsync("k", fleet.source.loader())))
             .toList();
     fleet.advance(Duration.ofSeconds(2));
     assertThat(answers).extracting(Answer::value).containsOnly("v1");

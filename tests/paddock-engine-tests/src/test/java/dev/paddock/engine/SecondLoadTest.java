@@ -226,11 +226,10 @@ final class SecondLoadTest {
   void discardedFill_whoseReplyIsLost_isNotStoredByItsRetry() {
     start(2, builder -> builder).invalidate("k");
     List<String> fills = new ArrayList<>();
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("'DISCARDED'") && fills.add(request.client()) && fills.size() == 1
-                ? RequestFate.BROKEN_AFTER
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("'DISCARDED'") && fills.add(request.client()) && fills.size() == 1
+            ? RequestFate.BROKEN_AFTER
+            : RequestFate.DELIVERED);
 
     assertLoads(lateCallers(), 2);
     assertThat(fills).containsExactlyInAnyOrder("n0", "n0", "n1");

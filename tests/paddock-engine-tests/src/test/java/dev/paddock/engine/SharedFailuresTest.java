@@ -87,25 +87,22 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
     start(1);
 
     List<Throwable> failures =
-        waitersFailures(
-            () -> {
-              var failure =
-                  new IllegalStateException(secret(), new SocketTimeoutException(secret()));
-              failure.addSuppressed(new IllegalArgumentException(secret()));
-              return failure;
-            });
+        waitersFailures(() -> {
+          var failure = new IllegalStateException(secret(), new SocketTimeoutException(secret()));
+          failure.addSuppressed(new IllegalArgumentException(secret()));
+          return failure;
+        });
 
     assertThat(failures)
         .doesNotHaveDuplicates()
-        .allSatisfy(
-            failure ->
-                assertThat(failure)
-                    .isExactlyInstanceOf(IllegalStateException.class)
-                    .hasMessageNotContaining("secret")
-                    .hasNoSuppressedExceptions()
-                    .cause()
-                    .isExactlyInstanceOf(SocketTimeoutException.class)
-                    .hasMessageNotContaining("secret"));
+        .allSatisfy(failure ->
+            assertThat(failure)
+                .isExactlyInstanceOf(IllegalStateException.class)
+                .hasMessageNotContaining("secret")
+                .hasNoSuppressedExceptions()
+                .cause()
+                .isExactlyInstanceOf(SocketTimeoutException.class)
+                .hasMessageNotContaining("secret"));
     assertThat(failures).extracting(Throwable::getCause).doesNotHaveDuplicates();
   }
 
@@ -154,10 +151,9 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
     start(1);
 
     List<Request> herd =
-        herdInOverload(
-            () ->
-                new IllegalStateException(
-                    new ResponseException(secret(), new SocketTimeoutException())));
+        herdInOverload(() ->
+            new IllegalStateException(
+                new ResponseException(secret(), new SocketTimeoutException())));
 
     assertOwnOutcomes(herd, LOAD.multipliedBy(3));
   }
@@ -205,22 +201,20 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
   void failureBackoff_givesEachCallerABlankException() {
     assertThat(answersInBackoff(new IllegalArgumentException(secret())))
         .doesNotHaveDuplicates()
-        .allSatisfy(
-            answer ->
-                assertThat(answer)
-                    .asInstanceOf(THROWABLE)
-                    .isExactlyInstanceOf(IllegalArgumentException.class)
-                    .hasMessageNotContaining("secret"));
+        .allSatisfy(answer ->
+            assertThat(answer)
+                .asInstanceOf(THROWABLE)
+                .isExactlyInstanceOf(IllegalArgumentException.class)
+                .hasMessageNotContaining("secret"));
   }
 
   @Test
   void failureBackoff_afterAnExceptionWithFields_failsCallersWithoutACause() {
     assertThat(answersInBackoff(new ResponseException(secret(), null)))
-        .allSatisfy(
-            answer ->
-                assertThat(answer)
-                    .asInstanceOf(THROWABLE)
-                    .isInstanceOf(LoadFailedException.class)
-                    .hasNoCause());
+        .allSatisfy(answer ->
+            assertThat(answer)
+                .asInstanceOf(THROWABLE)
+                .isInstanceOf(LoadFailedException.class)
+                .hasNoCause());
   }
 }

@@ -31,32 +31,29 @@ final class ShutdownTest {
           Paddock.newBuilder()
               .store(InMemoryPaddock.storeOn(memory.redis(), "app"))
               .commandTimeout(ofSeconds(60))
-              .listener(
-                  event -> {
-                    if (event instanceof CacheEvent.LeaseEnded) {
-                      hook.complete(Thread.currentThread());
-                    }
-                  })
+              .listener(event -> {
+                if (event instanceof CacheEvent.LeaseEnded) {
+                  hook.complete(Thread.currentThread());
+                }
+              })
               .build()
               .cache("c", Codecs.string())
               .build();
       var request =
           cache.getAsync(
               "k",
-              Loader.async(
-                  key -> {
-                    loading.complete(key);
-                    return hook.thenApply(thread -> "in flight");
-                  }));
+              Loader.async(key -> {
+                loading.complete(key);
+                return hook.thenApply(thread -> "in flight");
+              }));
       loading.join();
       Runtime.getRuntime()
           .addShutdownHook(
-              new Thread(
-                  () -> {
-                    String first = request.join();
-                    cache.invalidate("k");
-                    System.out.println(first + ", " + cache.get("k", key -> "new"));
-                  }));
+              new Thread(() -> {
+                String first = request.join();
+                cache.invalidate("k");
+                System.out.println(first + ", " + cache.get("k", key -> "new"));
+              }));
       System.exit(0);
     }
   }

@@ -194,13 +194,12 @@ final class StateTest {
     CompletableFuture<Boolean> reachable = new CompletableFuture<>();
     try (InMemoryPaddock memory = InMemoryPaddock.create()) {
       LazyStoreFactory slow =
-          new LazyStoreFactory(
-              (environment, options) -> {
-                if (!reachable.join()) {
-                  throw StoreFailures.noEffect("nobody listens");
-                }
-                return InMemoryPaddock.storeOn(memory.redis(), "slow").open(environment, options);
-              });
+          new LazyStoreFactory((environment, options) -> {
+            if (!reachable.join()) {
+              throw StoreFailures.noEffect("nobody listens");
+            }
+            return InMemoryPaddock.storeOn(memory.redis(), "slow").open(environment, options);
+          });
       try (Paddock paddock =
           Paddock.newBuilder()
               .store(slow)
@@ -233,11 +232,10 @@ final class StateTest {
     LeaseLock lock =
         LeaseLock.newBuilder()
             .environment(time)
-            .store(
-                (environment, options) -> {
-                  tries.incrementAndGet();
-                  throw StoreFailures.noEffect("nobody listens");
-                })
+            .store((environment, options) -> {
+              tries.incrementAndGet();
+              throw StoreFailures.noEffect("nobody listens");
+            })
             .startWithoutStore(true)
             .build();
     var asked = lock.tryAcquireAsync("job", LeaseOptions.defaults());
@@ -260,11 +258,10 @@ final class StateTest {
     AtomicInteger tries = new AtomicInteger();
     Paddock paddock =
         Paddock.newBuilder()
-            .store(
-                (environment, options) -> {
-                  tries.incrementAndGet();
-                  throw StoreFailures.noEffect("nobody listens");
-                })
+            .store((environment, options) -> {
+              tries.incrementAndGet();
+              throw StoreFailures.noEffect("nobody listens");
+            })
             .startWithoutStore(true)
             .closeOnShutdown(false)
             .build();

@@ -130,9 +130,8 @@ final class StoreFaultTest {
     fleet.advance(Duration.ofSeconds(4));
     assertThat(answers).extracting(Answer::value).containsOnly("v1");
     assertThat(answers)
-        .allMatch(
-            answer ->
-                answer.took().compareTo(Fleet.COMMAND_TIMEOUT.plus(Fleet.LOAD).plusMillis(5)) < 0);
+        .allMatch(answer ->
+            answer.took().compareTo(Fleet.COMMAND_TIMEOUT.plus(Fleet.LOAD).plusMillis(5)) < 0);
     assertThat(fleet.source.loads).isEqualTo(1);
     assertThat(lookup).isCompletedExceptionally();
   }
@@ -140,9 +139,8 @@ final class StoreFaultTest {
   @Test
   void callerJoiningALoadAfterARedisTimeout_doesNotWaitForRedisAgain() {
     Node a = fleet.node("a", Fleet::usual);
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- GET_OR_ACQUIRE:") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- GET_OR_ACQUIRE:") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     fleet.countFromHere();
     Answer first = a.get("k");
     fleet.advance(Fleet.COMMAND_TIMEOUT.plusMillis(50));
@@ -169,11 +167,10 @@ final class StoreFaultTest {
     Node a = fleet.node("a", s -> s.leaseTime(Duration.ofSeconds(30)));
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(30)));
     AtomicBoolean lost = new AtomicBoolean();
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- GET_OR_ACQUIRE:") && lost.compareAndSet(false, true)
-                ? RequestFate.LOST_REPLY
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- GET_OR_ACQUIRE:") && lost.compareAndSet(false, true)
+            ? RequestFate.LOST_REPLY
+            : RequestFate.DELIVERED);
     fleet.countFromHere();
     lost.set(false);
     Answer unlucky = a.get("k");
@@ -192,20 +189,17 @@ final class StoreFaultTest {
     Node b = fleet.node("b", s -> s.leaseTime(Duration.ofSeconds(30)));
     AtomicInteger releases = new AtomicInteger();
     fleet.countFromHere();
-    fleet.redis.setInterceptor(
-        request -> {
-          if (request.client().equals("b")) {
-            return RequestFate.DELIVERED;
-          }
-          if (request.runs("-- RELEASE:")) {
-            return releases.incrementAndGet() <= 2
-                ? RequestFate.LOST_REQUEST
-                : RequestFate.DELIVERED;
-          }
-          return request.runs("-- GET_OR_ACQUIRE:")
-              ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofSeconds(4))
-              : RequestFate.DELIVERED;
-        });
+    fleet.redis.setInterceptor(request -> {
+      if (request.client().equals("b")) {
+        return RequestFate.DELIVERED;
+      }
+      if (request.runs("-- RELEASE:")) {
+        return releases.incrementAndGet() <= 2 ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED;
+      }
+      return request.runs("-- GET_OR_ACQUIRE:")
+          ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofSeconds(4))
+          : RequestFate.DELIVERED;
+    });
     Answer unlucky = a.get("k");
     fleet.advance(Duration.ofMillis(4_010));
     Answer other = b.get("k");
@@ -221,11 +215,10 @@ final class StoreFaultTest {
     fleet.countFromHere();
     // Delay the reply until after the test. Otherwise the client would release a wrongly granted
     // lease, and hide the bug.
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- GET_OR_ACQUIRE:")
-                ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(3), Duration.ofSeconds(10))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- GET_OR_ACQUIRE:")
+            ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(3), Duration.ofSeconds(10))
+            : RequestFate.DELIVERED);
     a.get("k");
     fleet.advance(Duration.ofMillis(2_990));
     fleet.redis.resetCommandCounts();
@@ -239,11 +232,10 @@ final class StoreFaultTest {
     Node a = fleet.node("a", Fleet::usual);
     fleet.countFromHere();
     AtomicInteger fills = new AtomicInteger();
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("-- FILL:") && fills.incrementAndGet() == 1
-                ? RequestFate.LOST_REPLY
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.runs("-- FILL:") && fills.incrementAndGet() == 1
+            ? RequestFate.LOST_REPLY
+            : RequestFate.DELIVERED);
     Answer answer = a.get("k");
     fleet.advance(Duration.ofSeconds(3));
     assertThat(answer.value()).isEqualTo("v1");
@@ -282,11 +274,10 @@ final class StoreFaultTest {
     fleet.source.change();
     b.invalidate("k");
     Answer late = a.get("k");
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("a") && request.runs("-- FILL:")
-                ? RequestFate.BROKEN_BEFORE
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("a") && request.runs("-- FILL:")
+            ? RequestFate.BROKEN_BEFORE
+            : RequestFate.DELIVERED);
     fleet.advance(Duration.ofMillis(101));
     fleet.redis.setInterceptor(request -> RequestFate.DELIVERED);
     fleet.advance(Duration.ofSeconds(2));

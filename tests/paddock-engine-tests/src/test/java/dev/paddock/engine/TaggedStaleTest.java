@@ -63,11 +63,10 @@ final class TaggedStaleTest {
     b.lookup("k");
     fleet.advance(MOMENT);
     b.lookup("k");
-    fleet.redis.setInterceptor(
-        request ->
-            request.script() != null
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, LAG.plus(MOMENT))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.script() != null
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, LAG.plus(MOMENT))
+            : RequestFate.DELIVERED);
 
     Answer other = b.get("k");
     fleet.advance(LAG.plus(MOMENT.multipliedBy(2)));

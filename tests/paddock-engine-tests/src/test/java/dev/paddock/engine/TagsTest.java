@@ -56,9 +56,8 @@ final class TagsTest {
   }
 
   private void loseMessages() {
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
   }
 
   private Answer settled(Answer answer) {
@@ -280,11 +279,10 @@ final class TagsTest {
     tagLoads("red");
     settled(a.get("k"));
     a.lookup("k");
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MGET")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(200), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MGET")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(200), Duration.ZERO)
+            : RequestFate.DELIVERED);
 
     for (int i = 0; i < 50; i++) {
       fleet.advance(LAG.dividedBy(20));
@@ -383,9 +381,8 @@ final class TagsTest {
     tagLoads("red");
     settled(a.get("k"));
     fleet.source.change();
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MGET") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MGET") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
 
     Answer answer = a.get("k");
     fleet.advance(Fleet.COMMAND_TIMEOUT.plus(Fleet.LOAD).plusMillis(50));
@@ -440,9 +437,8 @@ final class TagsTest {
   @Test
   void invalidateTag_timesOut_throwsAndAdvisesARetry() {
     Node a = lagged("a");
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().startsWith("EVAL") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().startsWith("EVAL") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     var raised = a.cache.invalidateTagAsync("red");
     fleet.advance(Fleet.COMMAND_TIMEOUT.plusMillis(10));
 
@@ -491,13 +487,12 @@ final class TagsTest {
       assertThatIllegalArgumentException().isThrownBy(() -> a.cache.invalidateTagAsync(tag));
     }
     assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                a.cache
-                    .options()
-                    .tags(
-                        "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14",
-                        "15", "16", "17"))
+        .isThrownBy(() ->
+            a.cache
+                .options()
+                .tags(
+                    "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15",
+                    "16", "17"))
         .withMessageContaining("16");
   }
 }

@@ -146,12 +146,11 @@ final class TimeLimitRun extends ClaimLoopFixture {
 
   private CompletableFuture<String> queryAndFill(ActiveLoad load, CompletableFuture<?> cancelled) {
     return query(cancelled.thenCompose(left -> load.whenUnneeded()))
-        .thenApply(
-            value -> {
-              load.fill(bytes(value), null, completedFuture(true), false);
-              load.fillResult().thenRun(this::checkCached);
-              return value;
-            });
+        .thenApply(value -> {
+          load.fill(bytes(value), null, completedFuture(true), false);
+          load.fillResult().thenRun(this::checkCached);
+          return value;
+        });
   }
 
   private CompletableFuture<String> query(CompletableFuture<?> stop) {

@@ -52,9 +52,8 @@ final class WaitingTest {
   void lostNotification_waiterGetsTheValueByPolling() {
     Node a = fleet.node("a", Fleet::usual);
     Node b = fleet.node("b", Fleet::usual);
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE") ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     a.get("k");
     fleet.env.run();
     Answer waiter = b.get("k");
@@ -84,11 +83,10 @@ final class WaitingTest {
     a.get("k");
     fleet.env.run();
     // Delay the subscription until after the value is stored and its notification is sent.
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("SUBSCRIBE")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(250), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("SUBSCRIBE")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(250), Duration.ZERO)
+            : RequestFate.DELIVERED);
     Answer waiter = b.get("k");
     fleet.advance(Duration.ofSeconds(2));
     assertThat(waiter.took()).isLessThanOrEqualTo(Duration.ofMillis(251));
@@ -120,11 +118,10 @@ final class WaitingTest {
     fleet.env.run();
     Answer early = b.get("k");
     fleet.advance(Duration.ofMillis(10));
-    fleet.redis.setInterceptor(
-        request ->
-            request.name().equals("MESSAGE")
-                ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(1), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.name().equals("MESSAGE")
+            ? RequestFate.DELIVERED.delayed(Duration.ofSeconds(1), Duration.ZERO)
+            : RequestFate.DELIVERED);
     fleet.advance(Fleet.LOAD);
     assertThat(fleet.stored("k")).isNotNull();
     fleet.source.change();
@@ -166,13 +163,12 @@ final class WaitingTest {
     fleet.env.run();
     // The poll runs before the value is stored, but its reply arrives after the notification.
     AtomicInteger looks = new AtomicInteger();
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b")
-                    && request.runs("-- GET_OR_ACQUIRE:")
-                    && looks.incrementAndGet() == 2
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(300))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b")
+                && request.runs("-- GET_OR_ACQUIRE:")
+                && looks.incrementAndGet() == 2
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(300))
+            : RequestFate.DELIVERED);
     Answer waiter = b.get("k");
     fleet.advance(Duration.ofSeconds(2));
     assertThat(waiter.value()).isEqualTo("v1");
@@ -244,10 +240,9 @@ final class WaitingTest {
         a.cache
             .options()
             .otherwise(
-                Otherwise.<String, String>fallback(
-                    key -> {
-                      throw new IllegalArgumentException("no");
-                    }));
+                Otherwise.<String, String>fallback(key -> {
+                  throw new IllegalArgumentException("no");
+                }));
     Answer one = a.watch("k", a.cache.getAsync("k", fleet.source.loader(), broken));
     Answer other = a.get("k");
     fleet.advance(Duration.ofSeconds(6));
@@ -330,11 +325,10 @@ final class WaitingTest {
     Node b = fleet.node("b", Fleet::usual);
     a.get("k");
     fleet.env.run();
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b") && request.name().equals("GET")
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(800))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b") && request.name().equals("GET")
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(800))
+            : RequestFate.DELIVERED);
     Answer waiter = b.get("k");
     fleet.advance(Duration.ofSeconds(6));
     assertThat(waiter.error).isInstanceOf(FillTimeoutException.class);

@@ -134,9 +134,8 @@ final class AcquireTest {
 
   @Test
   void acquire_outcomeUnknownAndCleanupFails_retriesTheReleaseUntilAnswered() {
-    fleet.redis.setInterceptor(
-        request ->
-            request.runs("LEASE_ACQUIRE:") ? RequestFate.BROKEN_AFTER : RequestFate.BROKEN_BEFORE);
+    fleet.redis.setInterceptor(request ->
+        request.runs("LEASE_ACQUIRE:") ? RequestFate.BROKEN_AFTER : RequestFate.BROKEN_BEFORE);
     Attempt attempt = a.begin("job", TEN_SECONDS);
     fleet.advance(Duration.ofSeconds(3));
     assertThat(attempt.error()).isInstanceOf(StoreException.class);
@@ -162,11 +161,10 @@ final class AcquireTest {
 
   @Test
   void acquireThatCertainlyFailed_sendsNoRelease() {
-    fleet.redis.setInterceptor(
-        request -> {
-          assertThat(request.runs("LEASE_RELEASE:")).isFalse();
-          return RequestFate.NOT_SENT;
-        });
+    fleet.redis.setInterceptor(request -> {
+      assertThat(request.runs("LEASE_RELEASE:")).isFalse();
+      return RequestFate.NOT_SENT;
+    });
     Attempt attempt = a.begin("job", TEN_SECONDS);
     fleet.advance(Duration.ofSeconds(5));
 

@@ -45,33 +45,29 @@ final class ContentionTest {
     var unused =
         node.lock
             .tryAcquireAsync("job", PATIENT)
-            .thenAccept(
-                got -> {
-                  longestWait =
-                      Duration.ofNanos(
-                          Math.max(longestWait.toNanos(), fleet.env.nanoTime() - start));
-                  tokens.add(got.orElseThrow().fencingToken());
-                  fleet.env.schedule(
-                      () -> finish(node, got.orElseThrow(), holdMillis), holdMillis * 1_000_000);
-                });
+            .thenAccept(got -> {
+              longestWait =
+                  Duration.ofNanos(Math.max(longestWait.toNanos(), fleet.env.nanoTime() - start));
+              tokens.add(got.orElseThrow().fencingToken());
+              fleet.env.schedule(
+                  () -> finish(node, got.orElseThrow(), holdMillis), holdMillis * 1_000_000);
+            });
   }
 
   private void finish(Node node, Lease lease, long holdMillis) {
     var unused =
         lease
             .releaseAsync()
-            .thenAccept(
-                outcome -> {
-                  outcomes.add(outcome);
-                  fleet.env.schedule(() -> work(node, holdMillis), 1_000_000);
-                });
+            .thenAccept(outcome -> {
+              outcomes.add(outcome);
+              fleet.env.schedule(() -> work(node, holdMillis), 1_000_000);
+            });
   }
 
   private void contend(long holdMillis, Duration duration) {
     List<Node> nodes = Stream.of("a", "b", "c", "d").map(fleet::node).toList();
-    fleet.redis.setInterceptor(
-        request ->
-            RequestFate.DELIVERED.delayed(Duration.ofNanos(300_000), Duration.ofNanos(300_000)));
+    fleet.redis.setInterceptor(request ->
+        RequestFate.DELIVERED.delayed(Duration.ofNanos(300_000), Duration.ofNanos(300_000)));
     fleet.redis.resetCommandCounts();
     for (int i = 0; i < 16; i++) {
       work(nodes.get(i % 4), holdMillis);
@@ -132,10 +128,9 @@ final class ContentionTest {
     node.held.clear();
     fleet.advance(Duration.ofSeconds(11));
     await()
-        .until(
-            () -> {
-              System.gc();
-              return lease.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return lease.get() == null;
+        });
   }
 }

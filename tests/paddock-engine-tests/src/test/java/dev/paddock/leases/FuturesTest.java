@@ -213,10 +213,9 @@ final class FuturesTest {
 
     try (LeaseLock unconnected =
         LeaseLock.newBuilder()
-            .store(
-                (environment, options) -> {
-                  throw StoreFailures.noEffect("connection refused");
-                })
+            .store((environment, options) -> {
+              throw StoreFailures.noEffect("connection refused");
+            })
             .environment(fleet.env)
             .startWithoutStore(true)
             .build()) {

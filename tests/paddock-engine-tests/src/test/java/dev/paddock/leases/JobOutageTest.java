@@ -48,9 +48,8 @@ final class JobOutageTest {
   }
 
   private void cutOffHolder() {
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("holder") ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("holder") ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
   }
 
   private void failOver(Duration outage) {

@@ -51,15 +51,14 @@ final class LeaseFleet {
     env.advance(by);
     redis
         .snapshot()
-        .forEach(
-            (key, state) -> {
-              if (key.toString().startsWith("pdk:lease:") && !key.toString().endsWith("}")) {
-                assertThat(state.ttlMillis())
-                    .as("TTL of %s", key)
-                    .isNotNegative()
-                    .isLessThanOrEqualTo(Duration.ofDays(1).toMillis());
-              }
-            });
+        .forEach((key, state) -> {
+          if (key.toString().startsWith("pdk:lease:") && !key.toString().endsWith("}")) {
+            assertThat(state.ttlMillis())
+                .as("TTL of %s", key)
+                .isNotNegative()
+                .isLessThanOrEqualTo(Duration.ofDays(1).toMillis());
+          }
+        });
   }
 
   /**
@@ -161,13 +160,12 @@ final class LeaseFleet {
     private Attempt(CompletableFuture<Optional<Lease>> future, List<Lease> held) {
       this.future = future;
       var unused =
-          future.whenComplete(
-              (lease, error) -> {
-                endNanos = env.elapsedNanos();
-                if (lease != null) {
-                  lease.ifPresent(held::add);
-                }
-              });
+          future.whenComplete((lease, error) -> {
+            endNanos = env.elapsedNanos();
+            if (lease != null) {
+              lease.ifPresent(held::add);
+            }
+          });
     }
 
     boolean isDone() {

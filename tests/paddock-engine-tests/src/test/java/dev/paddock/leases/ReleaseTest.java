@@ -107,14 +107,13 @@ final class ReleaseTest {
     Lease lease = a.acquire("abandoned", TEN_SECONDS);
     List<String> warnings = new ArrayList<>();
     Logger logger = Logger.getLogger("dev.paddock");
-    logger.setFilter(
-        logged -> {
-          String line = new SimpleFormatter().formatMessage(logged);
-          if (logged.getLevel().equals(Level.WARNING) && line.contains("abandoned")) {
-            warnings.add(line);
-          }
-          return true;
-        });
+    logger.setFilter(logged -> {
+      String line = new SimpleFormatter().formatMessage(logged);
+      if (logged.getLevel().equals(Level.WARNING) && line.contains("abandoned")) {
+        warnings.add(line);
+      }
+      return true;
+    });
     try {
       fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
       var unused = lease.releaseAfter(Duration.ofSeconds(holdSeconds));

@@ -49,12 +49,11 @@ final class RunTest {
 
   private LeaseLock lock(String client) {
     return LeaseLock.newBuilder()
-        .store(
-            (environment, options) ->
-                RedisLeaseStore.open(
-                    redis.connect(client, environment),
-                    environment,
-                    new StoreOptions(Duration.ofSeconds(30), Duration.ofSeconds(30))))
+        .store((environment, options) ->
+            RedisLeaseStore.open(
+                redis.connect(client, environment),
+                environment,
+                new StoreOptions(Duration.ofSeconds(30), Duration.ofSeconds(30))))
         .commandTimeout(Duration.ofSeconds(30))
         .build();
   }
@@ -115,14 +114,13 @@ final class RunTest {
   @Test
   void runExclusively_lockHeldForTheWholeWaitTime_throwsWithTheTimeWaited() {
     try (Lease held = b.tryAcquire("job", OPTIONS).orElseThrow()) {
-      assertThatThrownBy(
-              () ->
-                  a.runExclusively(
-                      "job",
-                      OPTIONS.waitTime(Duration.ofMillis(50)),
-                      lease -> {
-                        throw new AssertionError("must not run beside " + held);
-                      }))
+      assertThatThrownBy(() ->
+              a.runExclusively(
+                  "job",
+                  OPTIONS.waitTime(Duration.ofMillis(50)),
+                  lease -> {
+                    throw new AssertionError("must not run beside " + held);
+                  }))
           .isInstanceOfSatisfying(
               LeaseTimeoutException.class,
               e -> assertThat(e.waited()).isGreaterThanOrEqualTo(Duration.ofMillis(50)))
@@ -150,28 +148,26 @@ final class RunTest {
   @Test
   void workThrows_sameExceptionIsRethrownAndTheLockIsReleased() {
     IOException disk = new IOException("disk");
-    assertThatThrownBy(
-            () ->
-                a.runIfAcquired(
-                    "job",
-                    OPTIONS,
-                    lease -> {
-                      throw disk;
-                    }))
+    assertThatThrownBy(() ->
+            a.runIfAcquired(
+                "job",
+                OPTIONS,
+                lease -> {
+                  throw disk;
+                }))
         .isSameAs(disk);
     assertFree("job");
   }
 
   @Test
   void work_thatThrowsAnError_freesTheLeaseToo() {
-    assertThatThrownBy(
-            () ->
-                a.runIfAcquired(
-                    "job",
-                    OPTIONS,
-                    lease -> {
-                      throw new StackOverflowError();
-                    }))
+    assertThatThrownBy(() ->
+            a.runIfAcquired(
+                "job",
+                OPTIONS,
+                lease -> {
+                  throw new StackOverflowError();
+                }))
         .isInstanceOf(StackOverflowError.class);
     assertFree("job");
   }
@@ -179,15 +175,14 @@ final class RunTest {
   @Test
   void work_thatThrowsWhileTheReleaseFails_throwsWhatTheWorkThrew() {
     IOException disk = new IOException("disk");
-    assertThatThrownBy(
-            () ->
-                a.runIfAcquired(
-                    "job",
-                    OPTIONS,
-                    lease -> {
-                      redis.setInterceptor(request -> RequestFate.NOT_SENT);
-                      throw disk;
-                    }))
+    assertThatThrownBy(() ->
+            a.runIfAcquired(
+                "job",
+                OPTIONS,
+                lease -> {
+                  redis.setInterceptor(request -> RequestFate.NOT_SENT);
+                  throw disk;
+                }))
         .isSameAs(disk)
         .hasNoSuppressedExceptions();
     redis.setInterceptor(request -> RequestFate.DELIVERED);
@@ -211,15 +206,14 @@ final class RunTest {
   void interruptOnLoss_interruptsTheWork_andLeavesNoInterruptFlag() {
     LeaseOptions renewed =
         LeaseOptions.defaults().leaseTime(Duration.ofSeconds(1)).renewFor(LONG).interruptOnLoss();
-    assertThatThrownBy(
-            () ->
-                a.runIfAcquired(
-                    "job",
-                    renewed,
-                    lease -> {
-                      redis.flushAll();
-                      TimeUnit.MINUTES.sleep(10);
-                    }))
+    assertThatThrownBy(() ->
+            a.runIfAcquired(
+                "job",
+                renewed,
+                lease -> {
+                  redis.flushAll();
+                  TimeUnit.MINUTES.sleep(10);
+                }))
         .isInstanceOf(InterruptedException.class);
     assertThat(Thread.currentThread().isInterrupted()).isFalse();
   }
@@ -269,15 +263,14 @@ final class RunTest {
     Lease held = b.tryAcquire("job", OPTIONS).orElseThrow();
     CompletableFuture<Boolean> flag = new CompletableFuture<>();
     Thread waiter =
-        new Thread(
-            () -> {
-              try {
-                a.tryAcquire("job", OPTIONS.waitTime(LONG));
-                flag.completeExceptionally(new AssertionError("acquired"));
-              } catch (PaddockInterruptedException e) {
-                flag.complete(Thread.currentThread().isInterrupted());
-              }
-            });
+        new Thread(() -> {
+          try {
+            a.tryAcquire("job", OPTIONS.waitTime(LONG));
+            flag.completeExceptionally(new AssertionError("acquired"));
+          } catch (PaddockInterruptedException e) {
+            flag.complete(Thread.currentThread().isInterrupted());
+          }
+        });
     waiter.start();
     while (waiter.getState() != Thread.State.WAITING) {
       Thread.onSpinWait();
@@ -335,25 +328,23 @@ final class RunTest {
 
   @Test
   void asyncWorkFails_futureFailsWithThatCauseAndTheLockIsReleased() {
-    assertThatThrownBy(
-            () ->
-                a.callIfAcquiredAsync(
-                        "job",
-                        OPTIONS,
-                        lease -> CompletableFuture.failedFuture(new IOException("disk")))
-                    .join())
+    assertThatThrownBy(() ->
+            a.callIfAcquiredAsync(
+                    "job",
+                    OPTIONS,
+                    lease -> CompletableFuture.failedFuture(new IOException("disk")))
+                .join())
         .isInstanceOf(CompletionException.class)
         .hasCauseInstanceOf(IOException.class);
     assertFree("job");
-    assertThatThrownBy(
-            () ->
-                a.callIfAcquiredAsync(
-                        "job",
-                        OPTIONS,
-                        lease -> {
-                          throw new IllegalStateException("early");
-                        })
-                    .join())
+    assertThatThrownBy(() ->
+            a.callIfAcquiredAsync(
+                    "job",
+                    OPTIONS,
+                    lease -> {
+                      throw new IllegalStateException("early");
+                    })
+                .join())
         .hasCauseInstanceOf(IllegalStateException.class);
     assertFree("job");
   }
@@ -366,13 +357,12 @@ final class RunTest {
                   .join()
                   .ran())
           .isFalse();
-      assertThatThrownBy(
-              () ->
-                  a.callExclusivelyAsync(
-                          "job",
-                          OPTIONS.waitTime(Duration.ofMillis(20)),
-                          lease -> CompletableFuture.completedFuture(1))
-                      .join())
+      assertThatThrownBy(() ->
+              a.callExclusivelyAsync(
+                      "job",
+                      OPTIONS.waitTime(Duration.ofMillis(20)),
+                      lease -> CompletableFuture.completedFuture(1))
+                  .join())
           .hasCauseInstanceOf(LeaseTimeoutException.class);
       assertThat(held.isValid()).isTrue();
     }
@@ -404,22 +394,21 @@ final class RunTest {
     for (int i = 0; i < threads.length; i++) {
       LeaseLock lock = i % 2 == 0 ? a : b;
       threads[i] =
-          new Thread(
-              () -> {
-                for (int round = 0; round < 25; round++) {
-                  lock.runExclusively(
-                      "job",
-                      OPTIONS.waitTime(LONG),
-                      lease -> {
-                        // This increment is deliberately not atomic, so that two concurrent holders
-                        // would lose updates.
-                        int before = inside[0];
-                        LockSupport.parkNanos(1_000);
-                        inside[0] = before + 1;
-                        tokens.add(lease.fencingToken());
-                      });
-                }
-              });
+          new Thread(() -> {
+            for (int round = 0; round < 25; round++) {
+              lock.runExclusively(
+                  "job",
+                  OPTIONS.waitTime(LONG),
+                  lease -> {
+                    // This increment is deliberately not atomic, so that two concurrent holders
+                    // would lose updates.
+                    int before = inside[0];
+                    LockSupport.parkNanos(1_000);
+                    inside[0] = before + 1;
+                    tokens.add(lease.fencingToken());
+                  });
+            }
+          });
       threads[i].start();
     }
     for (Thread thread : threads) {

@@ -98,11 +98,10 @@ final class WaitingTest {
   @Test
   void waiter_releaseBetweenItsAttemptAndItsSubscription_isNotMissed() {
     Lease lease = a.acquire("job", TEN_SECONDS);
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b") && request.runs("LEASE_ACQUIRE:")
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(100))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b") && request.runs("LEASE_ACQUIRE:")
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(100))
+            : RequestFate.DELIVERED);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(50));
     // Release while the reply that refused the waiter's attempt is still in flight.
@@ -119,11 +118,10 @@ final class WaitingTest {
     Lease lease = a.acquire("job", TEN_SECONDS);
     Attempt waiter = b.begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(100));
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b")
-                ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(200))
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b")
+            ? RequestFate.DELIVERED.delayed(Duration.ZERO, Duration.ofMillis(200))
+            : RequestFate.DELIVERED);
     long before = fleet.commands("EVALSHA");
     fleet.env.runUntil(() -> fleet.commands("EVALSHA") > before, Duration.ofSeconds(5));
     // Release now, so that the notification arrives while the poll's refusal is still in flight.
@@ -211,11 +209,10 @@ final class WaitingTest {
       var unused =
           b.begin("job", PATIENT)
               .future
-              .thenAccept(
-                  got -> {
-                    order.add(number);
-                    giveBack(got.orElseThrow());
-                  });
+              .thenAccept(got -> {
+                order.add(number);
+                giveBack(got.orElseThrow());
+              });
     }
     fleet.advance(Duration.ofMillis(100));
     a.release(lease);
@@ -236,12 +233,11 @@ final class WaitingTest {
         var unused =
             node.begin("job", PATIENT)
                 .future
-                .thenAccept(
-                    got -> {
-                      Lease lease = got.orElseThrow();
-                      tokens.add(lease.fencingToken());
-                      fleet.env.schedule(() -> giveBack(lease), 1_000_000L);
-                    });
+                .thenAccept(got -> {
+                  Lease lease = got.orElseThrow();
+                  tokens.add(lease.fencingToken());
+                  fleet.env.schedule(() -> giveBack(lease), 1_000_000L);
+                });
       }
     }
     fleet.advance(Duration.ofSeconds(5));
@@ -260,11 +256,10 @@ final class WaitingTest {
         var unused =
             node.begin("job", PATIENT)
                 .future
-                .thenAccept(
-                    got -> {
-                      holders.add(node);
-                      fleet.env.schedule(() -> giveBack(got.orElseThrow()), 5_000_000L);
-                    });
+                .thenAccept(got -> {
+                  holders.add(node);
+                  fleet.env.schedule(() -> giveBack(got.orElseThrow()), 5_000_000L);
+                });
       }
     }
     fleet.advance(Duration.ofSeconds(5));
@@ -294,11 +289,10 @@ final class WaitingTest {
       var unused =
           node.begin("job", PATIENT)
               .future
-              .thenAccept(
-                  got -> {
-                    holders.add(node);
-                    fleet.env.schedule(() -> giveBack(got.orElseThrow()), 1_000_000L);
-                  });
+              .thenAccept(got -> {
+                holders.add(node);
+                fleet.env.schedule(() -> giveBack(got.orElseThrow()), 1_000_000L);
+              });
       fleet.advance(Duration.ofMillis(20));
     }
     fleet.redis.resetCommandCounts();
@@ -337,11 +331,10 @@ final class WaitingTest {
     fleet.advance(Duration.ofMillis(20));
     Attempt second = fleet.node("c").begin("job", PATIENT);
     fleet.advance(Duration.ofMillis(20));
-    fleet.redis.setInterceptor(
-        request ->
-            request.client().equals("b")
-                ? RequestFate.DELIVERED.delayed(Duration.ofMillis(5), Duration.ZERO)
-                : RequestFate.DELIVERED);
+    fleet.redis.setInterceptor(request ->
+        request.client().equals("b")
+            ? RequestFate.DELIVERED.delayed(Duration.ofMillis(5), Duration.ZERO)
+            : RequestFate.DELIVERED);
     Node fast = fleet.node("d");
     giveBack(lease);
     fleet.advance(Duration.ofMillis(2));

@@ -98,18 +98,17 @@ final class ConnectionIncidentsIT implements NettyCustomizer {
   void dnsOutage_atStartup_leavesRedisReachable() throws Exception {
     warm(application(NameServer.HOST));
 
-    checkRecovery(
-        () -> {
-          names.startOutage();
-          int before = connectionAttempts.get();
-          try (Application app = application(NameServer.HOST)) {
-            app.with("paddock.connect-timeout", "500ms").start();
-            eventually("the lock store tries again", () -> connectionAttempts.get() > before + 1);
-            names.endOutage();
-            app.awaitTemplate();
-            app.awaitLock();
-          }
-        });
+    checkRecovery(() -> {
+      names.startOutage();
+      int before = connectionAttempts.get();
+      try (Application app = application(NameServer.HOST)) {
+        app.with("paddock.connect-timeout", "500ms").start();
+        eventually("the lock store tries again", () -> connectionAttempts.get() > before + 1);
+        names.endOutage();
+        app.awaitTemplate();
+        app.awaitLock();
+      }
+    });
   }
 
   /** The outage ends only after the close has returned, so the close cannot wait for a lookup. */
@@ -153,14 +152,13 @@ final class ConnectionIncidentsIT implements NettyCustomizer {
   void trackingConnection_refused_makesNettyLogNoError() throws Exception {
     Application app = warm(withNearCache(application(NameServer.HOST)));
 
-    checkRecovery(
-        () -> {
-          awaitTracker(app);
-          redis.kill();
-          readUntilConnectionAttempt(app);
-          eventually("the attempt fails", () -> !anyThreadRuns("LettuceKeyTracker.connect"));
-          redis.restart();
-        });
+    checkRecovery(() -> {
+      awaitTracker(app);
+      redis.kill();
+      readUntilConnectionAttempt(app);
+      eventually("the attempt fails", () -> !anyThreadRuns("LettuceKeyTracker.connect"));
+      redis.restart();
+    });
     awaitHandshakeTimeouts(app);
   }
 

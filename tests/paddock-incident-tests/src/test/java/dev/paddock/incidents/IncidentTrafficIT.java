@@ -109,15 +109,13 @@ final class IncidentTrafficIT {
   List<DynamicTest> traffic_duringAndAfterAFault_staysWithinItsBudgetAndEnds() {
     List<DynamicTest> tests = new ArrayList<>();
     budgets()
-        .forEach(
-            (incident, budgets) -> {
-              if (incident.toString().matches(System.getProperty("incidents", ".*"))) {
-                var counted =
-                    threads.submit(() -> runAndPrint(incident, List.copyOf(budgets.keySet())));
-                tests.add(
-                    dynamicTest(incident.toString(), () -> check(incident, counted, budgets)));
-              }
-            });
+        .forEach((incident, budgets) -> {
+          if (incident.toString().matches(System.getProperty("incidents", ".*"))) {
+            var counted =
+                threads.submit(() -> runAndPrint(incident, List.copyOf(budgets.keySet())));
+            tests.add(dynamicTest(incident.toString(), () -> check(incident, counted, budgets)));
+          }
+        });
     return tests;
   }
 

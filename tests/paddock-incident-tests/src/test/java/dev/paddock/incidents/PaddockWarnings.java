@@ -23,13 +23,12 @@ final class PaddockWarnings extends AppenderBase<ILoggingEvent> implements AutoC
     start();
     spring.setLevel(Level.WARN);
     spring.addAppender(this);
-    core.setFilter(
-        record -> {
-          if (record.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
-            messages.add(new SimpleFormatter().formatMessage(record));
-          }
-          return false;
-        });
+    core.setFilter(record -> {
+      if (record.getLevel().intValue() >= java.util.logging.Level.WARNING.intValue()) {
+        messages.add(new SimpleFormatter().formatMessage(record));
+      }
+      return false;
+    });
   }
 
   @Override

@@ -93,9 +93,8 @@ final class VirtualIncident {
         Paddock.newBuilder()
             .environment(env)
             .closeOnShutdown(false)
-            .store(
-                (clock, options) ->
-                    await(RedisFillStore.openAsync(connect(newServer()), clock, options)))
+            .store((clock, options) ->
+                await(RedisFillStore.openAsync(connect(newServer()), clock, options)))
             .build()
             .<String, String>cache("books", Codecs.string())
             .tagLag(Duration.ofSeconds(1))

@@ -131,10 +131,9 @@ final class CatalogIT {
       for (CatalogProcess process : fleet) {
         await()
             .atMost(PATIENCE)
-            .until(
-                () ->
-                    process.log().lines().filter(line -> line.endsWith("tenant " + tenant)).count()
-                        == CALLERS);
+            .until(() ->
+                process.log().lines().filter(line -> line.endsWith("tenant " + tenant)).count()
+                    == CALLERS);
       }
       await().atMost(PATIENCE).until(() -> CatalogDatabase.queries.get() >= before + started);
     } finally {

@@ -96,13 +96,12 @@ final class CatalogProcess implements AutoCloseable {
             .timeout(Duration.ofMinutes(2))
             .build();
     return HTTP.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-        .thenApply(
-            reply ->
-                reply.statusCode()
-                    + " "
-                    + reply.headers().allValues("Content-Type")
-                    + " "
-                    + reply.body());
+        .thenApply(reply ->
+            reply.statusCode()
+                + " "
+                + reply.headers().allValues("Content-Type")
+                + " "
+                + reply.body());
   }
 
   String get(String tenant, String path) {

@@ -216,11 +216,10 @@ final class DatabaseOverloadIT {
         };
     Runnable disconnected =
         () -> {
-          jdbc.execute(
-              (Connection connection) -> {
-                connection.setNetworkTimeout(Runnable::run, 200);
-                return null;
-              });
+          jdbc.execute((Connection connection) -> {
+            connection.setNetworkTimeout(Runnable::run, 200);
+            return null;
+          });
           query.run();
         };
     expect(
@@ -266,14 +265,13 @@ final class DatabaseOverloadIT {
     Access access = new Access("H2", new DataSourceTransactionManager(database), sql -> {});
     for (RuntimeException own : List.of(new IllegalStateException(), new SecurityException())) {
       Throwable hidden =
-          catchThrowable(
-              () ->
-                  access.inTransaction(
-                      -1,
-                      () -> {
-                        JdbcUtils.closeConnection(DataSourceUtils.getConnection(database));
-                        throw own;
-                      }));
+          catchThrowable(() ->
+              access.inTransaction(
+                  -1,
+                  () -> {
+                    JdbcUtils.closeConnection(DataSourceUtils.getConnection(database));
+                    throw own;
+                  }));
 
       assertThat(hidden).isInstanceOf(TransactionSystemException.class);
       assertThat(FailureClassifier.isOverload(hidden, List.of())).isFalse();

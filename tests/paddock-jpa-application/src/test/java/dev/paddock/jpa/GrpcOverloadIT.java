@@ -65,16 +65,15 @@ final class GrpcOverloadIT {
     FUTURE;
 
     Throwable failure(ManagedChannel channel, Status.Code code, CallOptions options) {
-      return catchThrowable(
-          () -> {
-            var unused =
-                switch (this) {
-                  case BLOCKING -> ClientCalls.blockingUnaryCall(channel, FAIL, options, code);
-                  case CHECKED -> ClientCalls.blockingV2UnaryCall(channel, FAIL, options, code);
-                  case FUTURE ->
-                      ClientCalls.futureUnaryCall(channel.newCall(FAIL, options), code).get();
-                };
-          });
+      return catchThrowable(() -> {
+        var unused =
+            switch (this) {
+              case BLOCKING -> ClientCalls.blockingUnaryCall(channel, FAIL, options, code);
+              case CHECKED -> ClientCalls.blockingV2UnaryCall(channel, FAIL, options, code);
+              case FUTURE ->
+                  ClientCalls.futureUnaryCall(channel.newCall(FAIL, options), code).get();
+            };
+      });
     }
   }
 
@@ -108,10 +107,9 @@ final class GrpcOverloadIT {
   @EnumSource
   void ofAllStatuses_onlyDeadlineExceededAndUnavailableAreAnOverload(Stub stub) {
     assertThat(EnumSet.complementOf(EnumSet.of(Status.Code.OK)))
-        .filteredOn(
-            code ->
-                FailureClassifier.isOverload(
-                    stub.failure(channel, code, CallOptions.DEFAULT), List.of()))
+        .filteredOn(code ->
+            FailureClassifier.isOverload(
+                stub.failure(channel, code, CallOptions.DEFAULT), List.of()))
         .containsExactly(Status.Code.DEADLINE_EXCEEDED, Status.Code.UNAVAILABLE);
   }
 

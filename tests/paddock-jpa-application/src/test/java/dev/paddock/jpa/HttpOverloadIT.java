@@ -241,22 +241,19 @@ final class HttpOverloadIT {
   private static Throwable okHttpFailure(String path, Duration callTimeout) {
     var client = new OkHttpClient.Builder().callTimeout(callTimeout).build();
     var request = new okhttp3.Request.Builder().url(url(path)).build();
-    return catchThrowable(
-        () -> {
-          try (var response = client.newCall(request).execute()) {
-            response.peekBody(1).close();
-          }
-        });
+    return catchThrowable(() -> {
+      try (var response = client.newCall(request).execute()) {
+        response.peekBody(1).close();
+      }
+    });
   }
 
   @ParameterizedTest
   @EnumSource
   void ofAllStatuses_only503And504AreAnOverload(Client client) {
     assertThat(List.of("403", "404", "429", "429/retry", "500", "502", "503", "503/retry", "504"))
-        .filteredOn(
-            path ->
-                FailureClassifier.isOverload(
-                    failure(client, path, Duration.ofMinutes(1)), List.of()))
+        .filteredOn(path ->
+            FailureClassifier.isOverload(failure(client, path, Duration.ofMinutes(1)), List.of()))
         .containsExactly("503", "503/retry", "504");
   }
 }

@@ -84,11 +84,10 @@ final class JpaOutboxIT {
       assertThat(cache.get(7L)).isNotNull();
 
       new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-          .executeWithoutResult(
-              status -> {
-                products.deleteById(7L);
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            products.deleteById(7L);
+            status.setRollbackOnly();
+          });
       assertThat(rows.get()).isEqualTo(1);
 
       product.tenant = "too long".repeat(100);

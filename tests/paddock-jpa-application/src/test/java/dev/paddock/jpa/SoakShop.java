@@ -136,14 +136,13 @@ final class SoakShop implements AutoCloseable {
       case 1 -> items.replace(table, id, random);
       case 2 -> items.find(table, id);
       default ->
-          snapshot.executeWithoutResult(
-              status -> {
-                context
-                    .getBean(JdbcTemplate.class)
-                    .queryForList("SELECT version FROM " + table + " WHERE id = 0");
-                dawdle(random);
-                items.find(table, id);
-              });
+          snapshot.executeWithoutResult(status -> {
+            context
+                .getBean(JdbcTemplate.class)
+                .queryForList("SELECT version FROM " + table + " WHERE id = 0");
+            dawdle(random);
+            items.find(table, id);
+          });
     }
   }
 

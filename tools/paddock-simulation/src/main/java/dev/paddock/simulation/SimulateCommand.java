@@ -135,14 +135,13 @@ public final class SimulateCommand implements Callable<Integer> {
     return new CommandLine(new SimulateCommand())
         // Allow repeated options, so that the user can override the launcher script's --home.
         .setOverwrittenOptionsAllowed(true)
-        .setParameterExceptionHandler(
-            (error, args) -> {
-              CommandLine command = error.getCommandLine();
-              command.getErr().println("paddock: " + error.getMessage());
-              command.getErr().println("See ./paddock simulate --help");
-              command.getErr().flush();
-              return 2;
-            });
+        .setParameterExceptionHandler((error, args) -> {
+          CommandLine command = error.getCommandLine();
+          command.getErr().println("paddock: " + error.getMessage());
+          command.getErr().println("See ./paddock simulate --help");
+          command.getErr().flush();
+          return 2;
+        });
   }
 
   private ParameterException usageError(String message) {

@@ -81,9 +81,8 @@ final class ClusterDeployment implements Deployment {
   public void failOver(SplittableRandom random) {
     List<RedisServerProcess> replicas =
         cluster.nodes().stream()
-            .filter(
-                node ->
-                    AdminCommands.commandAsText(node, "INFO", "replication").contains("role:slave"))
+            .filter(node ->
+                AdminCommands.commandAsText(node, "INFO", "replication").contains("role:slave"))
             .toList();
     RedisServerProcess replica = replicas.get(random.nextInt(replicas.size()));
     Deployment.retryFailover(

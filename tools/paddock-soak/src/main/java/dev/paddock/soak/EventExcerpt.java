@@ -49,13 +49,12 @@ final class EventExcerpt {
     }
     int to = Math.min(ordered.size(), until + MAX_EVENTS_AFTER);
     return ordered.subList(Math.max(0, to - LINES_MAX), to).stream()
-        .map(
-            event ->
-                String.format(
-                    Locale.ROOT,
-                    "%+8.3f s  %s",
-                    Parameters.nanosToSeconds(event.atNanos - violationNanos),
-                    event.description))
+        .map(event ->
+            String.format(
+                Locale.ROOT,
+                "%+8.3f s  %s",
+                Parameters.nanosToSeconds(event.atNanos - violationNanos),
+                event.description))
         .toList();
   }
 }

@@ -522,12 +522,10 @@ final class History {
     if (recoveryPeriod == null) {
       return;
     }
-    fencedUpdates.forEach(
-        (register, all) ->
-            all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(true, register))));
-    unfencedUpdates.forEach(
-        (register, all) ->
-            all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(false, register))));
+    fencedUpdates.forEach((register, all) ->
+        all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(true, register))));
+    unfencedUpdates.forEach((register, all) ->
+        all.forEach(each -> recordRecoveryEvent(each.atNanos(), updateLabel(false, register))));
     RecoveryCheck.check(recoveryPeriod, expectedInRecovery, seenInRecovery).forEach(this::add);
   }
 

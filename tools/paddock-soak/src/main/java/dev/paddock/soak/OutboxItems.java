@@ -78,16 +78,14 @@ final class OutboxItems {
   /** Counts the cached values that are older than these versions. Throws if a read fails. */
   static int countStale(Cache<Integer, String> cache, Map<Integer, Integer> versions) {
     List<CompletableFuture<Boolean>> reads = new ArrayList<>();
-    versions.forEach(
-        (key, version) ->
-            reads.add(
-                cache
-                    .lookupAsync(key)
-                    .thenApply(
-                        found -> {
-                          String cached = found.value();
-                          return cached != null && Integer.parseInt(cached) < version;
-                        })));
+    versions.forEach((key, version) ->
+        reads.add(
+            cache
+                .lookupAsync(key)
+                .thenApply(found -> {
+                  String cached = found.value();
+                  return cached != null && Integer.parseInt(cached) < version;
+                })));
     return (int) reads.stream().filter(CompletableFuture::join).count();
   }
 }

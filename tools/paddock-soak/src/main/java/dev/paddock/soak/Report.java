@@ -95,25 +95,24 @@ record Report(
                 percent(part.stampede, "loads", "calls"),
                 percent(part.stampede, "loadsUnleased", "loads")));
       }
-      part.register.forEach(
-          (name, updates) ->
-              addRow(
-                  lines,
-                  name,
-                  updates.acknowledged
-                      + " acknowledged, "
-                      + updates.rejected
-                      + " rejected, "
-                      + updates.unknown
-                      + " unknown, "
-                      + updates.lost
-                      + " LOST"
-                      + (updates.acknowledged == 0
-                          ? ""
-                          : String.format(
-                              Locale.ROOT,
-                              " (%.1f %%)",
-                              100.0 * updates.lost / updates.acknowledged))));
+      part.register.forEach((name, updates) ->
+          addRow(
+              lines,
+              name,
+              updates.acknowledged
+                  + " acknowledged, "
+                  + updates.rejected
+                  + " rejected, "
+                  + updates.unknown
+                  + " unknown, "
+                  + updates.lost
+                  + " LOST"
+                  + (updates.acknowledged == 0
+                      ? ""
+                      : String.format(
+                          Locale.ROOT,
+                          " (%.1f %%)",
+                          100.0 * updates.lost / updates.acknowledged))));
       if (!part.database.isEmpty()) {
         addRow(lines, "database", part.database);
       }

@@ -434,12 +434,11 @@ final class Soak implements AutoCloseable {
     if (!settings.faults().isEmpty()) {
       remarks.add("selected faults: " + String.join(", ", settings.faults()));
     }
-    unavailableFaults.forEach(
-        (fault, reason) -> {
-          if (settings.includes(fault)) {
-            leftOut.put(fault.description(), reason);
-          }
-        });
+    unavailableFaults.forEach((fault, reason) -> {
+      if (settings.includes(fault)) {
+        leftOut.put(fault.description(), reason);
+      }
+    });
     return new Report.TopologyResult(
         topology.optionValue(),
         topology.description(),
@@ -453,15 +452,14 @@ final class Soak implements AutoCloseable {
         database == null ? "" : database.name(),
         counts,
         findings.violations().stream()
-            .map(
-                each ->
-                    new Report.ReportedViolation(
-                        each.check(),
-                        each.description(),
-                        Parameters.nanosToSeconds(each.atNanos() - startNanos),
-                        each.expected(),
-                        each.actual(),
-                        each.nearbyEvents()))
+            .map(each ->
+                new Report.ReportedViolation(
+                    each.check(),
+                    each.description(),
+                    Parameters.nanosToSeconds(each.atNanos() - startNanos),
+                    each.expected(),
+                    each.actual(),
+                    each.nearbyEvents()))
             .toList(),
         remarks);
   }

@@ -105,12 +105,11 @@ public final class SoakCommand implements Callable<Integer> {
     Logging.configure();
     System.exit(
         new CommandLine(new SoakCommand())
-            .setParameterExceptionHandler(
-                (error, unused) -> {
-                  System.err.println(error.getMessage());
-                  System.err.println("See ./paddock soak --help");
-                  return CommandLine.ExitCode.USAGE;
-                })
+            .setParameterExceptionHandler((error, unused) -> {
+              System.err.println(error.getMessage());
+              System.err.println("See ./paddock soak --help");
+              return CommandLine.ExitCode.USAGE;
+            })
             .execute(args));
   }
 

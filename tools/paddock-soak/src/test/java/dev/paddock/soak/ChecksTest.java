@@ -29,11 +29,10 @@ final class ChecksTest {
   void freshness_oldValueAfterTheInvalidationReturned_isAViolation() {
     assertThat(FreshnessCheck.check(read(121, 6), TO_SEVEN, List.of()))
         .singleElement()
-        .satisfies(
-            found -> {
-              assertThat(found.expected()).contains("version 7");
-              assertThat(found.actual()).isEqualTo("version 6");
-            });
+        .satisfies(found -> {
+          assertThat(found.expected()).contains("version 7");
+          assertThat(found.actual()).isEqualTo("version 6");
+        });
   }
 
   @Test

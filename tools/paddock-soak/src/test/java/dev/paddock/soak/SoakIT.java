@@ -121,12 +121,11 @@ final class SoakIT {
     assertThat(part.register().get("unfenced"))
         .satisfies(twin -> assertThat(twin.lost()).isPositive());
     assertThat(part.register().get("fenced"))
-        .satisfies(
-            twin -> {
-              assertThat(twin.acknowledged()).isPositive();
-              assertThat(twin.rejected()).isPositive();
-              assertThat(twin.lost()).isZero();
-            });
+        .satisfies(twin -> {
+          assertThat(twin.acknowledged()).isPositive();
+          assertThat(twin.rejected()).isPositive();
+          assertThat(twin.lost()).isZero();
+        });
   }
 
   @ParameterizedTest
@@ -155,11 +154,10 @@ final class SoakIT {
     Report.TopologyResult part = report.topologies().get(0);
     assertThat(part.stampede().get("takeovers")).describedAs(story).isPositive();
     assertThat(part.register().get("fenced"))
-        .satisfies(
-            twin -> {
-              assertThat(twin.acknowledged()).isPositive();
-              assertThat(twin.lost()).isZero();
-            });
+        .satisfies(twin -> {
+          assertThat(twin.acknowledged()).isPositive();
+          assertThat(twin.lost()).isZero();
+        });
   }
 
   @Test

@@ -115,19 +115,18 @@ final class AdoptedRefresher implements EarlyRefresher {
     var unused =
         claim
             .answer()
-            .whenComplete(
-                (found, failure) -> {
-                  if (found instanceof Grant grant) {
-                    refresh.onLeaseGranted();
-                    if (!answer.complete(grant)) {
-                      var ignored = grant.giveUp();
-                    }
-                  } else {
-                    refreshLimiter.remove(refresh);
-                    onLeaseNotGranted(state, found, ttl);
-                    answer.complete(new Claim.NotGranted(null));
-                  }
-                });
+            .whenComplete((found, failure) -> {
+              if (found instanceof Grant grant) {
+                refresh.onLeaseGranted();
+                if (!answer.complete(grant)) {
+                  var ignored = grant.giveUp();
+                }
+              } else {
+                refreshLimiter.remove(refresh);
+                onLeaseNotGranted(state, found, ttl);
+                answer.complete(new Claim.NotGranted(null));
+              }
+            });
     return new RefreshClaim(answer, claim.whenWaitStarts());
   }
 

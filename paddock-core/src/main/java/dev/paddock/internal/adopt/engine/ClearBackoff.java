@@ -45,15 +45,13 @@ final class ClearBackoff {
           StoreFailures.noEffect("the clear has failed, and will be repeated later"));
     }
     return WriteAttempt.startCommand(() -> deleter.checkBeforeClear(pattern))
-        .thenCompose(
-            passed ->
-                WriteAttempt.startCommand(clear::get)
-                    .whenComplete(
-                        (ignored, failure) -> {
-                          if (failure != null) {
-                            backOff(pattern);
-                          }
-                        }));
+        .thenCompose(passed ->
+            WriteAttempt.startCommand(clear::get)
+                .whenComplete((ignored, failure) -> {
+                  if (failure != null) {
+                    backOff(pattern);
+                  }
+                }));
   }
 
   private void backOff(KeyRange pattern) {

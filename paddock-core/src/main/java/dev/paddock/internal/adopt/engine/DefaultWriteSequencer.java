@@ -137,12 +137,11 @@ final class DefaultWriteSequencer implements WriteSequencer {
         clear
             .deleter()
             .checkAfterClear()
-            .whenComplete(
-                (complete, failure) -> {
-                  if (failure != null && sender.allowsReplay()) {
-                    begin(clear).recordFailure(failure);
-                  }
-                });
+            .whenComplete((complete, failure) -> {
+              if (failure != null && sender.allowsReplay()) {
+                begin(clear).recordFailure(failure);
+              }
+            });
   }
 
   @Override
@@ -303,12 +302,11 @@ final class DefaultWriteSequencer implements WriteSequencer {
       KeyRange key, String keptDigest, Deleter deleter, List<Grant> own) {
     loadRevoker.detachInProcessLoads(key);
     KeyWrite write =
-        unconfirmedWrites.withLock(
-            () -> {
-              KeyWrite added = unconfirmedWrites.add(key, deleter, false, true);
-              added.keptDigest = keptDigest;
-              return added;
-            });
+        unconfirmedWrites.withLock(() -> {
+          KeyWrite added = unconfirmedWrites.add(key, deleter, false, true);
+          added.keptDigest = keptDigest;
+          return added;
+        });
     startEviction(write, own);
     return new WriteAttempt.PendingCommands(cache.engine(), List.of(write.attemptSucceeded));
   }
@@ -359,21 +357,19 @@ final class DefaultWriteSequencer implements WriteSequencer {
    */
   private PendingClear registerClear(
       Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return unconfirmedWrites.withLock(
-        () -> {
-          PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
-          Set<KeyRange> keys =
-              new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
-          if (state == State.BACKGROUND) {
-            keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
-          }
-          for (KeyRange key : keys) {
-            KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
-            evictions.add(write.attemptSucceeded);
-            steps.add(() -> startEviction(write, change.ownGrants()));
-          }
-          return clear;
-        });
+    return unconfirmedWrites.withLock(() -> {
+      PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
+      Set<KeyRange> keys = new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
+      if (state == State.BACKGROUND) {
+        keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
+      }
+      for (KeyRange key : keys) {
+        KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
+        evictions.add(write.attemptSucceeded);
+        steps.add(() -> startEviction(write, change.ownGrants()));
+      }
+      return clear;
+    });
   }
 
   private void startEviction(KeyWrite write, List<Grant> ownGrants) {
@@ -424,11 +420,10 @@ final class DefaultWriteSequencer implements WriteSequencer {
   private void sendNow(
       KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
     WriteAttempt.startCommand(command)
-        .whenComplete(
-            (ignored, failure) -> {
-              unconfirmedWrites.onCommandEnded(write);
-              recordOutcome(write, value, failure);
-            });
+        .whenComplete((ignored, failure) -> {
+          unconfirmedWrites.onCommandEnded(write);
+          recordOutcome(write, value, failure);
+        });
   }
 
   /** Returns true if the write failed, but a replay or another write will make up for it. */
@@ -470,12 +465,11 @@ final class DefaultWriteSequencer implements WriteSequencer {
     Deleter.ClearGuard guard = newClearGuard(clear);
     return loadRevoker
         .revokeAll(clear, deleter)
-        .thenCompose(
-            ignored ->
-                deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
-                    ? WriteAttempt.startCommand(() -> deleter.deleteAll(clear.range.bytes(), guard))
-                        .thenApply(deleted -> true)
-                    : COMPLETED_FUTURE)
+        .thenCompose(ignored ->
+            deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
+                ? WriteAttempt.startCommand(() -> deleter.deleteAll(clear.range.bytes(), guard))
+                    .thenApply(deleted -> true)
+                : COMPLETED_FUTURE)
         .whenComplete((ignored, failure) -> guard.endBatch());
   }
 
@@ -556,13 +550,12 @@ final class DefaultWriteSequencer implements WriteSequencer {
       startEviction(write, revoker, List.of());
     }
     // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return unconfirmedWrites.withLock(
-        () ->
-            new WriteAttempt(
-                cache.engine(),
-                write.attemptSucceeded,
-                write.attemptStartNanos,
-                write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED));
+    return unconfirmedWrites.withLock(() ->
+        new WriteAttempt(
+            cache.engine(),
+            write.attemptSucceeded,
+            write.attemptStartNanos,
+            write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED));
   }
 
   private CompletionStage<?> replay(KeyRange range) {
@@ -577,14 +570,13 @@ final class DefaultWriteSequencer implements WriteSequencer {
               : retryIfFailed(write, write.deleter.forReplay()).outcome();
     }
     // Fail if a write is still pending, so that the replay queue tries again.
-    return attempt.thenCompose(
-        ignored ->
-            (range.isPattern()
-                        ? unconfirmedWrites.findQueuedClear(range)
-                        : unconfirmedWrites.latestWrite(range))
-                    == null
-                ? COMPLETED_FUTURE
-                : CompletableFuture.failedFuture(new CancellationException()));
+    return attempt.thenCompose(ignored ->
+        (range.isPattern()
+                    ? unconfirmedWrites.findQueuedClear(range)
+                    : unconfirmedWrites.latestWrite(range))
+                == null
+            ? COMPLETED_FUTURE
+            : CompletableFuture.failedFuture(new CancellationException()));
   }
 
   private CompletableFuture<?> replayClear(KeyRange range) {

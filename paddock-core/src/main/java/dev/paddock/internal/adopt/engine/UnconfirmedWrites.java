@@ -105,64 +105,57 @@ final class UnconfirmedWrites {
   /** Counts a failed write too, because each of its retries is recent. */
   boolean hasWriteOlderThan(long nanos) {
     long now = nowNanos();
-    return withLock(
-        () ->
-            latestWrites.values().stream()
-                .anyMatch(write -> write.failed || now - write.attemptStartNanos >= nanos));
+    return withLock(() ->
+        latestWrites.values().stream()
+            .anyMatch(write -> write.failed || now - write.attemptStartNanos >= nanos));
   }
 
   CompletableFuture<?> whenWriteAttemptsEnd() {
-    return withLock(
-        () ->
-            CompletableFuture.allOf(
-                Stream.concat(
-                        latestWrites.values().stream().map(write -> write.attemptSucceeded),
-                        pendingClears.stream().map(clear -> clear.attemptSucceeded))
-                    .toArray(CompletableFuture[]::new)));
+    return withLock(() ->
+        CompletableFuture.allOf(
+            Stream.concat(
+                    latestWrites.values().stream().map(write -> write.attemptSucceeded),
+                    pendingClears.stream().map(clear -> clear.attemptSucceeded))
+                .toArray(CompletableFuture[]::new)));
   }
 
   /** Returns the background and failed writes, except those that use a custom cache writer. */
   List<KeyWrite> resendableWrites() {
-    return withLock(
-        () ->
-            latestWrites.values().stream()
-                .filter(
-                    write ->
-                        write.readPolicy != ReadPolicy.NO_WAIT && write.deleter.knowsValueKeys())
-                .toList());
+    return withLock(() ->
+        latestWrites.values().stream()
+            .filter(
+                write -> write.readPolicy != ReadPolicy.NO_WAIT && write.deleter.knowsValueKeys())
+            .toList());
   }
 
   /** Returns the background and queued clears, except those that use a custom cache writer. */
   List<PendingClear> resendableClears() {
-    return withLock(
-        () ->
-            pendingClears.stream()
-                .filter(
-                    clear ->
-                        clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
-                .filter(clear -> clear.deleter.knowsValueKeys())
-                .toList());
+    return withLock(() ->
+        pendingClears.stream()
+            .filter(
+                clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
+            .filter(clear -> clear.deleter.knowsValueKeys())
+            .toList());
   }
 
   KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
-    return withLock(
-        () -> {
-          KeyWrite write = registerLatestWrite(key, deleter, isPut);
-          if (background) {
-            write.tightenReadPolicy(
-                isPut ? ReadPolicy.WAIT_THEN_READ : ReadPolicy.MISS_UNLESS_CONFIRMED);
-          }
-          if (isCoveredByPendingClear(key)) {
-            write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-          }
-          for (PendingClear clear : pendingClears) {
-            if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
-              clear.hasLaterPut |= isPut;
-              exemptKey(clear, key, !isPut);
-            }
-          }
-          return write;
-        });
+    return withLock(() -> {
+      KeyWrite write = registerLatestWrite(key, deleter, isPut);
+      if (background) {
+        write.tightenReadPolicy(
+            isPut ? ReadPolicy.WAIT_THEN_READ : ReadPolicy.MISS_UNLESS_CONFIRMED);
+      }
+      if (isCoveredByPendingClear(key)) {
+        write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+      }
+      for (PendingClear clear : pendingClears) {
+        if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
+          clear.hasLaterPut |= isPut;
+          exemptKey(clear, key, !isPut);
+        }
+      }
+      return write;
+    });
   }
 
   private KeyWrite registerLatestWrite(KeyRange key, Deleter deleter, boolean isPut) {
@@ -198,21 +191,20 @@ final class UnconfirmedWrites {
    * reader sends this eviction instead of waiting for the whole clear.
    */
   @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
-    return withLock(
-        () -> {
-          KeyWrite current = latestWrites.get(key);
-          for (PendingClear clear : pendingClears) {
-            if (clear.hidesValuesFromReaders()
-                && clear.covers(key)
-                && (current == null || current.sequenceNumber < clear.sequenceNumber)) {
-              KeyWrite write = registerLatestWrite(key, clear.deleter, false);
-              write.startedByReader = true;
-              write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-              return write;
-            }
-          }
-          return null;
-        });
+    return withLock(() -> {
+      KeyWrite current = latestWrites.get(key);
+      for (PendingClear clear : pendingClears) {
+        if (clear.hidesValuesFromReaders()
+            && clear.covers(key)
+            && (current == null || current.sequenceNumber < clear.sequenceNumber)) {
+          KeyWrite write = registerLatestWrite(key, clear.deleter, false);
+          write.startedByReader = true;
+          write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+          return write;
+        }
+      }
+      return null;
+    });
   }
 
   /**
@@ -221,17 +213,16 @@ final class UnconfirmedWrites {
    * the key, returns null.
    */
   @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
-    return withLock(
-        () -> {
-          Deleter found = null;
-          for (PendingClear clear : pendingClears) {
-            if (clear.state == State.REVOKING_LEASES_ONLY && clear.covers(key)) {
-              exemptKey(clear, key, true);
-              found = clear.deleter;
-            }
-          }
-          return found;
-        });
+    return withLock(() -> {
+      Deleter found = null;
+      for (PendingClear clear : pendingClears) {
+        if (clear.state == State.REVOKING_LEASES_ONLY && clear.covers(key)) {
+          exemptKey(clear, key, true);
+          found = clear.deleter;
+        }
+      }
+      return found;
+    });
   }
 
   boolean isEvicting(KeyRange range) {
@@ -240,9 +231,8 @@ final class UnconfirmedWrites {
     return (write != null && (!write.isPut || write.failed))
         || pendingClears.stream()
             .filter(clear -> clear.state != State.REVOKING_LEASES_ONLY)
-            .anyMatch(
-                clear ->
-                    range.isPattern() ? clear.range.equals(range) : clear.matchesPattern(range));
+            .anyMatch(clear ->
+                range.isPattern() ? clear.range.equals(range) : clear.matchesPattern(range));
   }
 
   @Nullable KeyWrite latestWrite(KeyRange key) {
@@ -250,15 +240,14 @@ final class UnconfirmedWrites {
   }
 
   boolean tryBeginRetry(KeyWrite write) {
-    return withLock(
-        () -> {
-          boolean due = write.failed && write.attemptSucceeded.isDone();
-          if (due) {
-            write.attemptSucceeded = new CompletableFuture<>();
-            write.attemptStartNanos = nowNanos();
-          }
-          return due;
-        });
+    return withLock(() -> {
+      boolean due = write.failed && write.attemptSucceeded.isDone();
+      if (due) {
+        write.attemptSucceeded = new CompletableFuture<>();
+        write.attemptStartNanos = nowNanos();
+      }
+      return due;
+    });
   }
 
   /**
@@ -266,22 +255,21 @@ final class UnconfirmedWrites {
    * eviction has begun. If each eviction gave way to the next, the key might never be deleted.
    */
   SendDecision decideSend(KeyWrite write) {
-    return withLock(
-        () -> {
-          KeyWrite latest = latestWrites.get(write.key);
-          CompletableFuture<?> busy = whenRunningCommandsEnd(write.key);
-          if (latest == null) {
-            return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
-          }
-          if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
-            return new SendDecision.Skip(latest.attemptSucceeded);
-          }
-          if (!busy.isDone()) {
-            return new SendDecision.Wait(busy);
-          }
-          commandsInFlight.put(write.key, new CompletableFuture<>());
-          return new SendDecision.Send();
-        });
+    return withLock(() -> {
+      KeyWrite latest = latestWrites.get(write.key);
+      CompletableFuture<?> busy = whenRunningCommandsEnd(write.key);
+      if (latest == null) {
+        return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
+      }
+      if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
+        return new SendDecision.Skip(latest.attemptSucceeded);
+      }
+      if (!busy.isDone()) {
+        return new SendDecision.Wait(busy);
+      }
+      commandsInFlight.put(write.key, new CompletableFuture<>());
+      return new SendDecision.Send();
+    });
   }
 
   void onCommandEnded(KeyWrite write) {
@@ -289,102 +277,93 @@ final class UnconfirmedWrites {
   }
 
   CompletableFuture<?> whenRunningCommandsEnd(KeyRange key) {
-    return withLock(
-        () -> {
-          CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
-          for (PendingClear clear : pendingClears) {
-            if (clear.inCurrentBatch.test(key)) {
-              busy = CompletableFuture.allOf(busy, clear.whenBatchEnds);
-            }
-          }
-          return busy;
-        });
+    return withLock(() -> {
+      CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
+      for (PendingClear clear : pendingClears) {
+        if (clear.inCurrentBatch.test(key)) {
+          busy = CompletableFuture.allOf(busy, clear.whenBatchEnds);
+        }
+      }
+      return busy;
+    });
   }
 
   void recordSuccess(KeyWrite write) {
-    runWithLock(
-        () -> {
-          if (latestWrites.remove(write.key, write)) {
-            if (write.startedByReader) {
-              pendingClears.stream()
-                  .filter(clear -> clear.sequenceNumber < write.sequenceNumber)
-                  .forEach(clear -> exemptKey(clear, write.key, true));
-            }
-            dequeueReplay(write.key, true);
-          }
-        });
+    runWithLock(() -> {
+      if (latestWrites.remove(write.key, write)) {
+        if (write.startedByReader) {
+          pendingClears.stream()
+              .filter(clear -> clear.sequenceNumber < write.sequenceNumber)
+              .forEach(clear -> exemptKey(clear, write.key, true));
+        }
+        dequeueReplay(write.key, true);
+      }
+    });
   }
 
   /** Records a failed write, and queues a replay if needed. Returns false if the queue is full. */
   boolean recordFailure(KeyWrite write, @Nullable String digest, Throwable failure) {
-    return withLock(
-        () -> {
-          KeyWrite latest = latestWrites.get(write.key);
-          if (latest != null) {
-            latest.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-          }
-          if (latest != write || write.failed) {
-            return true;
-          }
-          if (write.startedByReader && !write.supersededEarlierWrite) {
-            latestWrites.remove(write.key);
-            return true;
-          }
-          write.failed = true;
-          write.keptDigest = digest;
-          return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
-              && longKeys.tryReserve(write.key, write.key.text().length())
-              && enqueueReplay(write.key, failure);
-        });
+    return withLock(() -> {
+      KeyWrite latest = latestWrites.get(write.key);
+      if (latest != null) {
+        latest.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+      }
+      if (latest != write || write.failed) {
+        return true;
+      }
+      if (write.startedByReader && !write.supersededEarlierWrite) {
+        latestWrites.remove(write.key);
+        return true;
+      }
+      write.failed = true;
+      write.keptDigest = digest;
+      return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
+          && longKeys.tryReserve(write.key, write.key.text().length())
+          && enqueueReplay(write.key, failure);
+    });
   }
 
   PendingClear add(KeyRange range, Deleter deleter, State state) {
-    return withLock(
-        () -> {
-          PendingClear clear = new PendingClear(range, deleter, nextSequence++, state);
-          if (pendingClears.size() < MAX_TRACKED_CLEARS) {
-            pendingClears.add(clear);
-          }
-          return clear;
-        });
+    return withLock(() -> {
+      PendingClear clear = new PendingClear(range, deleter, nextSequence++, state);
+      if (pendingClears.size() < MAX_TRACKED_CLEARS) {
+        pendingClears.add(clear);
+      }
+      return clear;
+    });
   }
 
   /** Returns the keys whose background or failed puts could reach Redis after the clear. */
   List<KeyRange> keysWithUnconfirmedPuts(PendingClear clear) {
-    return withLock(
-        () ->
-            latestWrites.values().stream()
-                .filter(
-                    write ->
-                        write.isPut
-                            && write.readPolicy != ReadPolicy.NO_WAIT
-                            && clear.matchesPattern(write.key))
-                .map(write -> write.key)
-                .toList());
+    return withLock(() ->
+        latestWrites.values().stream()
+            .filter(write ->
+                write.isPut
+                    && write.readPolicy != ReadPolicy.NO_WAIT
+                    && clear.matchesPattern(write.key))
+            .map(write -> write.key)
+            .toList());
   }
 
   boolean hasBackgroundPut(KeyRange range) {
     Predicate<KeyRange> covered = range.isPattern() ? range.matcher() : range::equals;
-    return withLock(
-        () ->
-            (range.isPattern()
-                    ? latestWrites.values().stream()
-                    : Stream.ofNullable(latestWrites.get(range)))
-                .anyMatch(
-                    write ->
-                        write.isPut
-                            && write.readPolicy != ReadPolicy.NO_WAIT
-                            && !write.attemptSucceeded.isDone()
-                            && covered.test(write.key)));
+    return withLock(() ->
+        (range.isPattern()
+                ? latestWrites.values().stream()
+                : Stream.ofNullable(latestWrites.get(range)))
+            .anyMatch(write ->
+                write.isPut
+                    && write.readPolicy != ReadPolicy.NO_WAIT
+                    && !write.attemptSucceeded.isDone()
+                    && covered.test(write.key)));
   }
 
   boolean hasUnfinishedWrite(KeyRange key) {
-    return withLock(
-        () -> {
-          KeyWrite latest = latestWrites.get(key);
-          return (latest != null && latest.readPolicy != ReadPolicy.NO_WAIT)
-              || isCoveredByPendingClear(key);
-        });
+    return withLock(() -> {
+      KeyWrite latest = latestWrites.get(key);
+      return (latest != null && latest.readPolicy != ReadPolicy.NO_WAIT)
+          || isCoveredByPendingClear(key);
+    });
   }
 
   @Nullable PendingClear findQueuedClear(KeyRange range) {
@@ -392,14 +371,13 @@ final class UnconfirmedWrites {
   }
 
   boolean tryBeginRetry(PendingClear clear) {
-    return withLock(
-        () -> {
-          boolean due = !clear.isRunning();
-          if (due) {
-            clear.attemptSucceeded = new CompletableFuture<>();
-          }
-          return due;
-        });
+    return withLock(() -> {
+      boolean due = !clear.isRunning();
+      if (due) {
+        clear.attemptSucceeded = new CompletableFuture<>();
+      }
+      return due;
+    });
   }
 
   private @Nullable PendingClear latestClear(KeyRange range, State state) {
@@ -412,15 +390,14 @@ final class UnconfirmedWrites {
 
   /** Begins a batch of deletes. Returns the scanned keys that the clear may still delete. */
   List<KeyRange> beginDeleteBatch(PendingClear clear, List<KeyRange> found) {
-    return withLock(
-        () -> {
-          boolean givenUp = clear.state == State.DROPPED;
-          List<KeyRange> due =
-              found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
-          clear.inCurrentBatch = new HashSet<>(due)::contains;
-          clear.whenBatchEnds = new CompletableFuture<>();
-          return due;
-        });
+    return withLock(() -> {
+      boolean givenUp = clear.state == State.DROPPED;
+      List<KeyRange> due =
+          found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
+      clear.inCurrentBatch = new HashSet<>(due)::contains;
+      clear.whenBatchEnds = new CompletableFuture<>();
+      return due;
+    });
   }
 
   /**
@@ -429,16 +406,15 @@ final class UnconfirmedWrites {
    * clear and returns false.
    */
   boolean tryBeginUnfilteredClear(PendingClear clear) {
-    return withLock(
-        () -> {
-          if (clear.hasLaterPut) {
-            dropClear(clear);
-            return false;
-          }
-          clear.inCurrentBatch = clear::matchesPattern;
-          clear.whenBatchEnds = new CompletableFuture<>();
-          return true;
-        });
+    return withLock(() -> {
+      if (clear.hasLaterPut) {
+        dropClear(clear);
+        return false;
+      }
+      clear.inCurrentBatch = clear::matchesPattern;
+      clear.whenBatchEnds = new CompletableFuture<>();
+      return true;
+    });
   }
 
   void endDeleteBatch(PendingClear clear) {
@@ -459,54 +435,51 @@ final class UnconfirmedWrites {
   }
 
   void recordSuccess(PendingClear clear) {
-    runWithLock(
-        () -> {
-          if (clear.state == State.DROPPED) {
-            return;
-          }
-          pendingClears.remove(clear);
-          removeClearsSupersededBy(clear);
-          if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
-            dequeueReplay(clear.range, true);
-          }
-          if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
-            cache.events().onOverflowResolved();
-          }
-        });
+    runWithLock(() -> {
+      if (clear.state == State.DROPPED) {
+        return;
+      }
+      pendingClears.remove(clear);
+      removeClearsSupersededBy(clear);
+      if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
+        dequeueReplay(clear.range, true);
+      }
+      if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
+        cache.events().onOverflowResolved();
+      }
+    });
   }
 
   private void removeClearsSupersededBy(PendingClear clear) {
-    pendingClears.removeIf(
-        other ->
-            other.range.equals(clear.range)
-                && other.sequenceNumber < clear.sequenceNumber
-                && !other.isRunning());
+    pendingClears.removeIf(other ->
+        other.range.equals(clear.range)
+            && other.sequenceNumber < clear.sequenceNumber
+            && !other.isRunning());
   }
 
   /** Queues a failed clear for replay if needed. Returns false if there is no room for it. */
   boolean recordFailure(PendingClear clear, Throwable failure) {
-    return withLock(
-        () -> {
-          if (clear.state == State.QUEUED_FOR_REPLAY || clear.state == State.DROPPED) {
-            return true;
-          }
-          PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
-          if (other != null && other.sequenceNumber > clear.sequenceNumber) {
-            pendingClears.remove(clear);
-            return true;
-          }
-          if (!pendingClears.contains(clear) || !enqueueReplay(clear.range, failure)) {
-            return false;
-          }
-          clear.state = State.QUEUED_FOR_REPLAY;
-          // The replay skips keys that were written after the clear. Until such a write is
-          // confirmed, its key may still hold the old value, which readers must not get.
-          latestWrites.values().stream()
-              .filter(write -> clear.matchesPattern(write.key))
-              .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
-          removeClearsSupersededBy(clear);
-          return true;
-        });
+    return withLock(() -> {
+      if (clear.state == State.QUEUED_FOR_REPLAY || clear.state == State.DROPPED) {
+        return true;
+      }
+      PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
+      if (other != null && other.sequenceNumber > clear.sequenceNumber) {
+        pendingClears.remove(clear);
+        return true;
+      }
+      if (!pendingClears.contains(clear) || !enqueueReplay(clear.range, failure)) {
+        return false;
+      }
+      clear.state = State.QUEUED_FOR_REPLAY;
+      // The replay skips keys that were written after the clear. Until such a write is
+      // confirmed, its key may still hold the old value, which readers must not get.
+      latestWrites.values().stream()
+          .filter(write -> clear.matchesPattern(write.key))
+          .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
+      removeClearsSupersededBy(clear);
+      return true;
+    });
   }
 
   private boolean enqueueReplay(KeyRange range, Throwable failure) {
@@ -547,22 +520,20 @@ final class UnconfirmedWrites {
    */
   boolean onReplayOverflow(
       KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {
-    return withLock(
-        () -> {
-          boolean cleared =
-              scope != null && scope.exclusive() && tryQueueClear(scope.range(), deleter);
-          if (!cleared) {
-            trackAsDropped(
-                range,
-                scope == null || pendingClears.size() >= MAX_TRACKED_CLEARS
-                    ? KeyRange.ALL
-                    : scope.range(),
-                deleter);
-          }
-          forget.run();
-          cache.events().onInvalidationOverflow(toStoreKey(range), cleared);
-          return cleared;
-        });
+    return withLock(() -> {
+      boolean cleared = scope != null && scope.exclusive() && tryQueueClear(scope.range(), deleter);
+      if (!cleared) {
+        trackAsDropped(
+            range,
+            scope == null || pendingClears.size() >= MAX_TRACKED_CLEARS
+                ? KeyRange.ALL
+                : scope.range(),
+            deleter);
+      }
+      forget.run();
+      cache.events().onInvalidationOverflow(toStoreKey(range), cleared);
+      return cleared;
+    });
   }
 
   private boolean tryQueueClear(KeyRange range, Deleter deleter) {

@@ -67,14 +67,13 @@ record WriteAttempt(
           var unused =
               new WriteAttempt(engine, next)
                   .whenSettled()
-                  .whenComplete(
-                      (ended, failure) -> {
-                        if (next.isDone()) {
-                          awaitFrom(following, settled);
-                        } else {
-                          settled.complete(true);
-                        }
-                      });
+                  .whenComplete((ended, failure) -> {
+                    if (next.isDone()) {
+                      awaitFrom(following, settled);
+                    } else {
+                      settled.complete(true);
+                    }
+                  });
           return;
         }
       }

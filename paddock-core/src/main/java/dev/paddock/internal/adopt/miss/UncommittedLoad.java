@@ -119,14 +119,13 @@ public final class UncommittedLoad {
     undo.target = evictedByTransaction ? Undo.ANY_VALUE : checksum(bytes);
     boolean mayHaveDeleted = grant.isUnshared() && grant.followsUnseenDelete();
     CompletableFuture<Boolean> overtaken =
-        filled.thenCompose(
-            fill -> {
-              boolean keptOut = fill == Fill.REFUSED || fill == Fill.SUPERSEDED;
-              return keptOut && !evictedByTransaction && mayHaveDeleted
-                  ? storedValueMatches(
-                      undo.protector, undo.engineKey, stored -> !Arrays.equals(stored, bytes))
-                  : completedFuture(keptOut && evictedByTransaction);
-            });
+        filled.thenCompose(fill -> {
+          boolean keptOut = fill == Fill.REFUSED || fill == Fill.SUPERSEDED;
+          return keptOut && !evictedByTransaction && mayHaveDeleted
+              ? storedValueMatches(
+                  undo.protector, undo.engineKey, stored -> !Arrays.equals(stored, bytes))
+              : completedFuture(keptOut && evictedByTransaction);
+        });
     CompletableFuture<Fill> acted =
         overtaken.thenCombine(
             filled,

@@ -54,16 +54,15 @@ final class BatchPermit<K, V> {
    * with the loads that have not left the batch.
    */
   void request(Consumer<Set<LoadRun<K, V>>> then) {
-    serial.execute(
-        () -> {
-          onDone = then;
-          for (LoadRun<K, V> run : runs) {
-            if (run.permits != null) {
-              run.permits.onBatchPermitRequested(() -> serial.execute(() -> removeLoad(run)));
-            }
-          }
-          permit.limiter.request(permit, false);
-        });
+    serial.execute(() -> {
+      onDone = then;
+      for (LoadRun<K, V> run : runs) {
+        if (run.permits != null) {
+          run.permits.onBatchPermitRequested(() -> serial.execute(() -> removeLoad(run)));
+        }
+      }
+      permit.limiter.request(permit, false);
+    });
   }
 
   private void onPermitOutcome(Outcome outcome) {

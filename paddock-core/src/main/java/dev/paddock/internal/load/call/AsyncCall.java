@@ -97,21 +97,19 @@ public final class AsyncCall<K, V> extends Call<K, V> {
   public CompletableFuture<@Nullable V> resultFuture() {
     CompletableFuture<@Nullable V> view = new CompletableFuture<>();
     CompletionStage<Lookup<V>> answered = future;
-    answered.whenComplete(
-        (lookup, error) -> {
-          if (error == null) {
-            view.complete(lookup.value());
-          } else {
-            view.completeExceptionally(error);
-          }
-        });
+    answered.whenComplete((lookup, error) -> {
+      if (error == null) {
+        view.complete(lookup.value());
+      } else {
+        view.completeExceptionally(error);
+      }
+    });
     CompletionStage<@Nullable V> ended = view;
-    ended.whenComplete(
-        (value, error) -> {
-          if (view.isCancelled()) {
-            future.cancel(false);
-          }
-        });
+    ended.whenComplete((value, error) -> {
+      if (view.isCancelled()) {
+        future.cancel(false);
+      }
+    });
     return view;
   }
 

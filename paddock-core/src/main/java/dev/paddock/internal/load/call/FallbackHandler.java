@@ -116,15 +116,14 @@ public final class FallbackHandler<K, V> {
     if (call.tryPassFailure(failure)) {
       return;
     }
-    call.execute(
-        () -> {
-          Throwable blank = failure.exceptionFor(call.claimant());
-          if (blank != null) {
-            ifShared.accept(blank);
-          } else {
-            ifNotShared.run();
-          }
-        });
+    call.execute(() -> {
+      Throwable blank = failure.exceptionFor(call.claimant());
+      if (blank != null) {
+        ifShared.accept(blank);
+      } else {
+        ifNotShared.run();
+      }
+    });
   }
 
   /** Answers with the result of the call's fallback function; false if it has none. */
@@ -133,14 +132,13 @@ public final class FallbackHandler<K, V> {
       return false;
     }
     cache.events().onDegraded(call.storeKey, How.FALLBACK);
-    call.execute(
-        () -> {
-          try {
-            call.answerInline(LoadedValue.toLookup(fallback.function().apply(call.key)));
-          } catch (Throwable e) {
-            call.fail(e);
-          }
-        });
+    call.execute(() -> {
+      try {
+        call.answerInline(LoadedValue.toLookup(fallback.function().apply(call.key)));
+      } catch (Throwable e) {
+        call.fail(e);
+      }
+    });
     return true;
   }
 

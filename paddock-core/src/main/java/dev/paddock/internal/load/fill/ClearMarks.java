@@ -53,12 +53,11 @@ public final class ClearMarks {
     // Leave the caller's thread, and bypass the circuit breaker: the mark's shard is not the key's.
     cache
         .engine()
-        .execute(
-            () ->
-                gateway
-                    .store()
-                    .read(StoreKey.of(prefix, mark.bytes()))
-                    .whenComplete((reply, failure) -> end(mark, read, reply)));
+        .execute(() ->
+            gateway
+                .store()
+                .read(StoreKey.of(prefix, mark.bytes()))
+                .whenComplete((reply, failure) -> end(mark, read, reply)));
     return read;
   }
 

@@ -110,12 +110,11 @@ public final class FillWriter {
   private void releaseAfterFailedFill(FillRequest request, int retries) {
     var unused =
         release(request.key(), request.owner(), 0)
-            .thenAccept(
-                released -> {
-                  if (!released && retries > 0 && !engine.isClosed()) {
-                    retryLater(() -> releaseAfterFailedFill(request, retries - 1), retries);
-                  }
-                });
+            .thenAccept(released -> {
+              if (!released && retries > 0 && !engine.isClosed()) {
+                retryLater(() -> releaseAfterFailedFill(request, retries - 1), retries);
+              }
+            });
   }
 
   private void retryLater(Runnable retry, int retries) {

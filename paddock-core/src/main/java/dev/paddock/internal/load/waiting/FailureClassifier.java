@@ -121,9 +121,8 @@ public final class FailureClassifier {
     List<Throwable> causes = causes(failure);
     boolean denied =
         causes.stream()
-            .anyMatch(
-                cause ->
-                    findClassInHierarchy(cause, FailureClassifier::isSecurityException) != null);
+            .anyMatch(cause ->
+                findClassInHierarchy(cause, FailureClassifier::isSecurityException) != null);
     List<String> types =
         causes.stream()
             .filter(cause -> !isWrapper(cause))

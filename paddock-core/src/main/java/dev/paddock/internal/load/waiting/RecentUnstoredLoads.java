@@ -197,9 +197,8 @@ public final class RecentUnstoredLoads {
                     .filter(
                         any -> key.failedCaller.holdsDbConnection() || !caller.holdsDbConnection())
                     .filter(any -> Objects.equals(key.failedCaller.method(), caller.method()))
-                    .map(
-                        blank ->
-                            new Claim.Failure(blank::create, key.failedCaller.arguments(), null)))
+                    .map(blank ->
+                        new Claim.Failure(blank::create, key.failedCaller.arguments(), null)))
         .orElse(null);
   }
 

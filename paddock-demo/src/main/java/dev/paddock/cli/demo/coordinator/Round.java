@@ -51,10 +51,8 @@ public final class Round {
         "request from each caller",
         entries ->
             entries.stream()
-                        .filter(
-                            e ->
-                                e.message() instanceof WorkerMessage.ReadsStarted a
-                                    && a.round() == id)
+                        .filter(e ->
+                            e.message() instanceof WorkerMessage.ReadsStarted a && a.round() == id)
                         .count()
                     >= processes.size()
                 ? Boolean.TRUE

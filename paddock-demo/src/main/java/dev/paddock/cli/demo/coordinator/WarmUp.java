@@ -31,11 +31,10 @@ public record WarmUp(Strategy strategy, int callers, long timeoutMillis) {
     Set<Strategy> strategies = EnumSet.noneOf(Strategy.class);
     used.forEach(strategy -> strategies.add(strategyToWarmUp(strategy)));
     return strategies.stream()
-        .map(
-            strategy ->
-                strategy == Strategy.TOKEN_RELEASE
-                    ? new WarmUp(strategy, LOCK_CALLERS, LOCK_TIMEOUT_MILLIS)
-                    : new WarmUp(strategy, settings.callers(), LONG_TIMEOUT_MILLIS))
+        .map(strategy ->
+            strategy == Strategy.TOKEN_RELEASE
+                ? new WarmUp(strategy, LOCK_CALLERS, LOCK_TIMEOUT_MILLIS)
+                : new WarmUp(strategy, settings.callers(), LONG_TIMEOUT_MILLIS))
         .toList();
   }
 

@@ -52,31 +52,29 @@ final class ClusterServers implements LocalServers.WithFailover, LocalServers.Wi
 
   @Override
   public void restartKilledServers() {
-    LocalServers.wrapFailures(
-        () -> {
-          cluster.nodes().stream()
-              .filter(each -> !each.isRunning())
-              .forEach(RedisServerProcess::restart);
-          cluster.awaitStable();
-          return cluster;
-        });
+    LocalServers.wrapFailures(() -> {
+      cluster.nodes().stream()
+          .filter(each -> !each.isRunning())
+          .forEach(RedisServerProcess::restart);
+      cluster.awaitStable();
+      return cluster;
+    });
   }
 
   @Override
   public long moveSlot(String key) {
-    return LocalServers.wrapFailures(
-        () -> {
-          int slot = RedisClusterProcess.slotOf(key.getBytes(UTF_8));
-          RedisServerProcess to = cluster.otherMaster(slot);
-          RedisClusterProcess.SlotMigration migration = cluster.migrate(slot, to);
-          migrationTarget = to;
-          long startNanos = System.nanoTime();
-          migration.begin();
-          migration.moveAll();
-          long nanos = System.nanoTime() - startNanos;
-          migration.finish();
-          return TimeUnit.NANOSECONDS.toMillis(nanos);
-        });
+    return LocalServers.wrapFailures(() -> {
+      int slot = RedisClusterProcess.slotOf(key.getBytes(UTF_8));
+      RedisServerProcess to = cluster.otherMaster(slot);
+      RedisClusterProcess.SlotMigration migration = cluster.migrate(slot, to);
+      migrationTarget = to;
+      long startNanos = System.nanoTime();
+      migration.begin();
+      migration.moveAll();
+      long nanos = System.nanoTime() - startNanos;
+      migration.finish();
+      return TimeUnit.NANOSECONDS.toMillis(nanos);
+    });
   }
 
   @Override

@@ -100,10 +100,9 @@ public final class CommandCounter implements AutoCloseable {
     try {
       servers
           .entrySet()
-          .removeIf(
-              each ->
-                  (each.getValue().disconnected || !addresses.contains(each.getKey()))
-                      && left.add(each.getValue()));
+          .removeIf(each ->
+              (each.getValue().disconnected || !addresses.contains(each.getKey()))
+                  && left.add(each.getValue()));
       known.addAll(servers.keySet());
     } finally {
       lock.unlock();

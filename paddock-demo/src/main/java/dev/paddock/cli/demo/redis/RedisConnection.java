@@ -152,14 +152,13 @@ public final class RedisConnection implements AutoCloseable {
         found.addAll(sentinel.replicas(name));
       }
       return found.stream()
-          .map(
-              each ->
-                  RedisURI.builder()
-                      .withHost(String.valueOf(each.get("ip")))
-                      .withPort(Integer.parseInt(String.valueOf(each.get("port"))))
-                      .withSsl(uri)
-                      .withAuthentication(uri)
-                      .build())
+          .map(each ->
+              RedisURI.builder()
+                  .withHost(String.valueOf(each.get("ip")))
+                  .withPort(Integer.parseInt(String.valueOf(each.get("port"))))
+                  .withSsl(uri)
+                  .withAuthentication(uri)
+                  .build())
           .toList();
     }
   }

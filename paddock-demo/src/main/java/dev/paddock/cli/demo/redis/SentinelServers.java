@@ -58,14 +58,13 @@ final class SentinelServers implements LocalServers.WithFailover {
 
   @Override
   public void restartKilledServers() {
-    LocalServers.wrapFailures(
-        () -> {
-          group.servers().stream()
-              .filter(each -> !each.isRunning())
-              .forEach(RedisServerProcess::restart);
-          group.awaitSync();
-          return group;
-        });
+    LocalServers.wrapFailures(() -> {
+      group.servers().stream()
+          .filter(each -> !each.isRunning())
+          .forEach(RedisServerProcess::restart);
+      group.awaitSync();
+      return group;
+    });
   }
 
   @Override

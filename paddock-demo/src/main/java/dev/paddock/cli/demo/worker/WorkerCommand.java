@@ -57,12 +57,11 @@ public final class WorkerCommand implements Callable<Integer> {
   private final Set<String> coldStartCaches = ConcurrentHashMap.newKeySet();
   private final AtomicReference<@Nullable String> cacheBeingSeeded = new AtomicReference<>();
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "caller");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "caller");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   public static void main(String[] args) {
     Logging.configure();
@@ -321,16 +320,15 @@ public final class WorkerCommand implements Callable<Integer> {
     }
 
     private void runOn(Executor executor, Task task) {
-      executor.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (InterruptedException e) {
-              Thread.currentThread().interrupt();
-            } catch (RuntimeException e) {
-              send(output, new WorkerMessage.Failed(e.toString()));
-            }
-          });
+      executor.execute(() -> {
+        try {
+          task.run();
+        } catch (InterruptedException e) {
+          Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+          send(output, new WorkerMessage.Failed(e.toString()));
+        }
+      });
     }
   }
 

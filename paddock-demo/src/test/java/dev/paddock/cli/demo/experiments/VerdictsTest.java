@@ -204,15 +204,14 @@ final class VerdictsTest {
 
   private static List<Load> failing(long... beginMillis) {
     return granted(beginMillis).stream()
-        .map(
-            load ->
-                new Load(
-                    0,
-                    load.version(),
-                    load.requestedMicros(),
-                    load.beganMicros(),
-                    load.endedMicros(),
-                    true))
+        .map(load ->
+            new Load(
+                0,
+                load.version(),
+                load.requestedMicros(),
+                load.beganMicros(),
+                load.endedMicros(),
+                true))
         .toList();
   }
 
@@ -299,11 +298,10 @@ final class VerdictsTest {
                 Verdicts.paddockSlotMigration(400, 2, answers(400), true, true),
                 failoverVerdict(granted(0), 200, 3, 200, 0),
                 failingVerdict(clear, 6, 6, 400, failing(0, 199))))
-        .allSatisfy(
-            verdict -> {
-              assertThat(verdict.met()).isFalse();
-              assertThat(verdict.explainedByStall()).isTrue();
-            });
+        .allSatisfy(verdict -> {
+          assertThat(verdict.met()).isFalse();
+          assertThat(verdict.explainedByStall()).isTrue();
+        });
   }
 
   @Test
@@ -313,11 +311,10 @@ final class VerdictsTest {
                 Verdicts.unprotected(200, 77),
                 Verdicts.inProcess(4, 3, 1),
                 Verdicts.checkThenSet(1)))
-        .allSatisfy(
-            verdict -> {
-              assertThat(verdict.met()).isFalse();
-              assertThat(verdict.explainedByStall()).isTrue();
-            });
+        .allSatisfy(verdict -> {
+          assertThat(verdict.met()).isFalse();
+          assertThat(verdict.explainedByStall()).isTrue();
+        });
     assertThat(Verdicts.inProcess(4, 5, 2).explainedByStall()).isFalse();
   }
 
@@ -354,11 +351,10 @@ final class VerdictsTest {
                 failoverVerdict(granted(0, 100), 200, 2, 200, 0),
                 failoverVerdict(granted(0), 200, 2, 200, 1),
                 failingVerdict(clear, 6, 6, 400, failing(0, 300))))
-        .allSatisfy(
-            verdict -> {
-              assertThat(verdict.met()).isFalse();
-              assertThat(verdict.explainedByStall()).isFalse();
-            });
+        .allSatisfy(verdict -> {
+          assertThat(verdict.met()).isFalse();
+          assertThat(verdict.explainedByStall()).isFalse();
+        });
   }
 
   @Test

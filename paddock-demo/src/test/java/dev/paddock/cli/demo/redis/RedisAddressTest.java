@@ -65,12 +65,11 @@ final class RedisAddressTest {
     assertThat(uris).extracting(RedisURI::getHost).containsExactly("node1", "node_2", "node3");
     assertThat(uris).extracting(RedisURI::getPort).containsExactly(7001, 7002, 6379);
     assertThat(uris)
-        .allSatisfy(
-            uri -> {
-              assertThat(uri.isSsl()).isTrue();
-              assertThat(user(uri)).isEqualTo("app");
-              assertThat(uri.getVerifyMode()).hasToString("CA");
-            });
+        .allSatisfy(uri -> {
+          assertThat(uri.isSsl()).isTrue();
+          assertThat(user(uri)).isEqualTo("app");
+          assertThat(uri.getVerifyMode()).hasToString("CA");
+        });
   }
 
   @Test

@@ -123,21 +123,19 @@ final class Lookups {
       // Register before start() reads the flag, so that close() cannot miss this lookup.
       running.put(
           result,
-          lookup.handle(
-              (address, failure) -> {
-                limit.cancel(false);
-                running.remove(result);
-                return failure == null ? result.trySuccess(address) : result.tryFailure(failure);
-              }));
+          lookup.handle((address, failure) -> {
+            limit.cancel(false);
+            running.remove(result);
+            return failure == null ? result.trySuccess(address) : result.tryFailure(failure);
+          }));
       Future<T> answer = start(query);
-      answer.addListener(
-          done -> {
-            if (answer.isSuccess()) {
-              lookup.complete(answer.getNow());
-            } else {
-              lookup.completeExceptionally(answer.cause());
-            }
-          });
+      answer.addListener(done -> {
+        if (answer.isSuccess()) {
+          lookup.complete(answer.getNow());
+        } else {
+          lookup.completeExceptionally(answer.cause());
+        }
+      });
     }
 
     private <T> Future<T> start(Function<AddressResolver<A>, Future<T>> query) {

@@ -89,20 +89,19 @@ final class BatchInvalidator {
             (reply, clock) ->
                 ReplyParser.decode(
                     scripts.relayNotification(reply), clock, ReplyParser::decodeDone))
-        .whenComplete(
-            (done, error) -> {
-              if (error == null) {
-                checkMarks(keys, transport.getAll(leaseKeys), results);
-              } else if (error.getCause() instanceof RedisReplyException) {
-                // A proxy may refuse keys of several slots, and an ACL may forbid one of the keys.
-                pausedUntilNanos = environment.nanoTime() + PAUSE_AFTER_REFUSAL_NANOS;
-                for (int i = 0; i < keys.size(); i++) {
-                  sendAlone(keys.get(i), results.get(i));
-                }
-              } else {
-                results.forEach(result -> result.completeExceptionally(error));
-              }
-            });
+        .whenComplete((done, error) -> {
+          if (error == null) {
+            checkMarks(keys, transport.getAll(leaseKeys), results);
+          } else if (error.getCause() instanceof RedisReplyException) {
+            // A proxy may refuse keys of several slots, and an ACL may forbid one of the keys.
+            pausedUntilNanos = environment.nanoTime() + PAUSE_AFTER_REFUSAL_NANOS;
+            for (int i = 0; i < keys.size(); i++) {
+              sendAlone(keys.get(i), results.get(i));
+            }
+          } else {
+            results.forEach(result -> result.completeExceptionally(error));
+          }
+        });
   }
 
   private void checkMarks(
@@ -114,27 +113,25 @@ final class BatchInvalidator {
       CompletableFuture<Void> result = results.get(i);
       records
           .get(i)
-          .whenComplete(
-              (record, error) -> {
-                if (Arrays.equals(record, EVICTION_MARK)) {
-                  result.complete(null);
-                } else {
-                  sendAlone(key, result);
-                }
-              });
+          .whenComplete((record, error) -> {
+            if (Arrays.equals(record, EVICTION_MARK)) {
+              result.complete(null);
+            } else {
+              sendAlone(key, result);
+            }
+          });
     }
   }
 
   private void sendAlone(StoreKey key, CompletableFuture<Void> result) {
     invalidateAlone
         .apply(key)
-        .whenComplete(
-            (nothing, error) -> {
-              if (error == null) {
-                result.complete(null);
-              } else {
-                result.completeExceptionally(error);
-              }
-            });
+        .whenComplete((nothing, error) -> {
+          if (error == null) {
+            result.complete(null);
+          } else {
+            result.completeExceptionally(error);
+          }
+        });
   }
 }

@@ -34,16 +34,15 @@ final class ChangeLogCalls {
             new byte[][] {key.bytes()},
             args,
             (reply, clock) -> decode(reply, args.length + 1))
-        .whenComplete(
-            (times, error) -> {
-              if (error == null) {
-                result.complete(times);
-              } else if (makesLogUnusable(StoreErrors.classify(error.getCause()))) {
-                result.complete(List.of());
-              } else {
-                result.completeExceptionally(error);
-              }
-            });
+        .whenComplete((times, error) -> {
+          if (error == null) {
+            result.complete(times);
+          } else if (makesLogUnusable(StoreErrors.classify(error.getCause()))) {
+            result.complete(List.of());
+          } else {
+            result.completeExceptionally(error);
+          }
+        });
     return result;
   }
 

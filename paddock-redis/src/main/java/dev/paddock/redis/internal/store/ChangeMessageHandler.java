@@ -63,13 +63,12 @@ final class ChangeMessageHandler implements Consumer<byte[]> {
         BarrierRequest.keyOf(cachePrefix, label.startsWith("t") ? label.substring(1) : null);
     readInvalidationTime
         .apply(key)
-        .whenComplete(
-            (stored, error) -> {
-              if (error != null || stored >= timestamp) {
-                listener.raised(label, timestamp);
-              } else {
-                listener.unconfirmed(label);
-              }
-            });
+        .whenComplete((stored, error) -> {
+          if (error != null || stored >= timestamp) {
+            listener.raised(label, timestamp);
+          } else {
+            listener.unconfirmed(label);
+          }
+        });
   }
 }

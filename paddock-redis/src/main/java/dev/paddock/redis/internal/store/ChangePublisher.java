@@ -47,12 +47,11 @@ final class ChangePublisher {
     }
     transport
         .eval(PUBLISH_SCRIPT, new byte[][] {channel}, new byte[][] {message})
-        .whenComplete(
-            (reply, error) -> {
-              if (error != null) {
-                onPublishFailure(channel, FutureErrors.unwrapAll(error));
-              }
-            });
+        .whenComplete((reply, error) -> {
+          if (error != null) {
+            onPublishFailure(channel, FutureErrors.unwrapAll(error));
+          }
+        });
   }
 
   private void onPublishFailure(byte[] channel, Throwable error) {

@@ -35,14 +35,13 @@ record KeyScan(
     }
     return new ServerGenerations(transport, scripts, ValueFormat.ADOPTED)
         .isTopologyKnown(routingKeyFor(0))
-        .thenCompose(
-            known -> {
-              if (!known) {
-                throw StoreFailures.noEffect(
-                    "SCAN cannot reach every primary, because the cluster's layout is unknown");
-              }
-              return readPage(0, "0");
-            });
+        .thenCompose(known -> {
+          if (!known) {
+            throw StoreFailures.noEffect(
+                "SCAN cannot reach every primary, because the cluster's layout is unknown");
+          }
+          return readPage(0, "0");
+        });
   }
 
   private CompletionStage<KeyPage> readPage(int slot, String cursor) {
@@ -55,22 +54,21 @@ record KeyScan(
       bytes("1000")
     };
     return sendScan(routingKeyFor(slot), args)
-        .handle(
-            (reply, error) -> {
-              if (error != null) {
-                throw StoreErrors.of("SCAN", pattern, FutureErrors.unwrapAll(error));
-              }
-              if (reply.isEmpty()) {
-                throw StoreErrors.malformedReply("SCAN", pattern, "expected a cursor");
-              }
-              String next = new String(reply.get(0), ISO_8859_1);
-              return new KeyPage(
-                  reply.stream()
-                      .skip(1)
-                      .map(key -> scansLeases ? valueKeyFromLeaseKey(key) : key)
-                      .toList(),
-                  next.equals("0") ? cursorOfNextPrimary(slot) : slot + " " + next);
-            });
+        .handle((reply, error) -> {
+          if (error != null) {
+            throw StoreErrors.of("SCAN", pattern, FutureErrors.unwrapAll(error));
+          }
+          if (reply.isEmpty()) {
+            throw StoreErrors.malformedReply("SCAN", pattern, "expected a cursor");
+          }
+          String next = new String(reply.get(0), ISO_8859_1);
+          return new KeyPage(
+              reply.stream()
+                  .skip(1)
+                  .map(key -> scansLeases ? valueKeyFromLeaseKey(key) : key)
+                  .toList(),
+              next.equals("0") ? cursorOfNextPrimary(slot) : slot + " " + next);
+        });
   }
 
   private CompletionStage<List<byte[]>> sendScan(byte[] key, byte[][] args) {

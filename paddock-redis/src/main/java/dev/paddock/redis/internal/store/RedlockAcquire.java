@@ -162,21 +162,20 @@ final class RedlockAcquire {
             keys,
             args,
             RedlockReplies::decodeVote)
-        .whenComplete(
-            (vote, error) -> {
-              long left =
-                  validForMillis
-                      - TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - startNanos);
-              if (error != null) {
-                result.completeExceptionally(error);
-              } else if (vote.status() == VoteStatus.TOO_LATE && mayRetry && left > 0) {
-                // Retry once, because the deadline may have come from a wrong estimate of the
-                // server's clock. This reply has updated that estimate.
-                requestVote(server, left, false, result);
-              } else {
-                result.complete(vote);
-              }
-            });
+        .whenComplete((vote, error) -> {
+          long left =
+              validForMillis
+                  - TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - startNanos);
+          if (error != null) {
+            result.completeExceptionally(error);
+          } else if (vote.status() == VoteStatus.TOO_LATE && mayRetry && left > 0) {
+            // Retry once, because the deadline may have come from a wrong estimate of the
+            // server's clock. This reply has updated that estimate.
+            requestVote(server, left, false, result);
+          } else {
+            result.complete(vote);
+          }
+        });
   }
 
   private void onVote(RedlockServer server, @Nullable Vote vote, @Nullable StoreException error) {

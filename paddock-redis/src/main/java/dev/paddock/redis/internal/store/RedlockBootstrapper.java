@@ -59,18 +59,17 @@ final class RedlockBootstrapper {
   }
 
   private <T> void onSuccess(CompletionStage<T> stage, Consumer<T> then) {
-    stage.whenComplete(
-        (value, error) -> {
-          try {
-            if (error != null) {
-              votingServerCount.completeExceptionally(FutureErrors.unwrapAll(error));
-            } else {
-              then.accept(value);
-            }
-          } catch (RuntimeException e) {
-            votingServerCount.completeExceptionally(e);
-          }
-        });
+    stage.whenComplete((value, error) -> {
+      try {
+        if (error != null) {
+          votingServerCount.completeExceptionally(FutureErrors.unwrapAll(error));
+        } else {
+          then.accept(value);
+        }
+      } catch (RuntimeException e) {
+        votingServerCount.completeExceptionally(e);
+      }
+    });
   }
 
   /** Sends a request to several servers. The result omits those that fail or time out. */
@@ -141,15 +140,12 @@ final class RedlockBootstrapper {
               + group.size()
               + " did");
     }
-    replies.forEach(
-        (server, counters) -> {
-          if (counters.votingStatus() != VotingStatus.AMNESIA
-              || !counters.tokenCounters().isEmpty()) {
-            throw bootstrapFailure(
-                server
-                    + " is not new, it has granted leases: use MEMORY_LOST, which waits for them");
-          }
-        });
+    replies.forEach((server, counters) -> {
+      if (counters.votingStatus() != VotingStatus.AMNESIA || !counters.tokenCounters().isEmpty()) {
+        throw bootstrapFailure(
+            server + " is not new, it has granted leases: use MEMORY_LOST, which waits for them");
+      }
+    });
     enableVoting(servers, replies, "NEW");
   }
 

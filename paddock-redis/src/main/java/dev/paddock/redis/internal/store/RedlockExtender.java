@@ -50,22 +50,20 @@ final class RedlockExtender {
       group.configFingerprint()
     };
     return new Extension("EXTEND", name, owner, leaseMillis)
-        .start(
-            server ->
-                server.callUnlessMisconfigured(
-                    RedlockScript.REDLOCK_EXTEND.text(),
-                    "EXTEND",
-                    "the lease " + name + " on " + server,
-                    keys,
-                    args,
-                    reply ->
-                        new TtlUpdate(
-                            LeaseReplies.decodeExtension(reply, leaseMillis).extended(), token)))
-        .thenApply(
-            kept ->
-                kept
-                    ? new LeaseExtension(true, RedisLeaseStore.minusDriftAllowance(leaseMillis))
-                    : LeaseExtension.LOST);
+        .start(server ->
+            server.callUnlessMisconfigured(
+                RedlockScript.REDLOCK_EXTEND.text(),
+                "EXTEND",
+                "the lease " + name + " on " + server,
+                keys,
+                args,
+                reply ->
+                    new TtlUpdate(
+                        LeaseReplies.decodeExtension(reply, leaseMillis).extended(), token)))
+        .thenApply(kept ->
+            kept
+                ? new LeaseExtension(true, RedisLeaseStore.minusDriftAllowance(leaseMillis))
+                : LeaseExtension.LOST);
   }
 
   /**
@@ -75,26 +73,25 @@ final class RedlockExtender {
   CompletionStage<Boolean> expireAfter(String name, String owner, long millis) {
     byte[][] keys = RedlockKeys.forLock(name);
     return new Extension("RELEASE", name, owner, millis)
-        .start(
-            server ->
-                ResentReleaseGuard.send(
-                    server.transport(),
-                    keys[0],
-                    name,
-                    () ->
-                        server.callUnlessMisconfigured(
-                            RedlockScript.REDLOCK_EXPIRE.text(),
-                            "RELEASE",
-                            "the lease " + name + " on " + server,
-                            keys,
-                            new byte[][] {
-                              RedlockGroup.ascii(owner),
-                              ScriptArguments.unpaddedMillis(millis),
-                              server.publishMode(),
-                              group.configFingerprint()
-                            },
-                            LeaseReplies::decodeTtlUpdate),
-                    TtlUpdate::leaseFound));
+        .start(server ->
+            ResentReleaseGuard.send(
+                server.transport(),
+                keys[0],
+                name,
+                () ->
+                    server.callUnlessMisconfigured(
+                        RedlockScript.REDLOCK_EXPIRE.text(),
+                        "RELEASE",
+                        "the lease " + name + " on " + server,
+                        keys,
+                        new byte[][] {
+                          RedlockGroup.ascii(owner),
+                          ScriptArguments.unpaddedMillis(millis),
+                          server.publishMode(),
+                          group.configFingerprint()
+                        },
+                        LeaseReplies::decodeTtlUpdate),
+                TtlUpdate::leaseFound));
   }
 
   void stopRestoringLease(String owner) {

@@ -116,27 +116,25 @@ final class RedlockGroup {
   CompletionStage<ServerStatus> refreshStatus(RedlockServer server) {
     return server
         .syncClockOnce()
-        .thenCompose(
-            nothing ->
-                server.callScript(
-                    RedlockScript.REDLOCK_STATUS.text(),
-                    "STATUS",
-                    ERROR_SUBJECT,
-                    RedlockKeys.forServerState(),
-                    new byte[][] {configFingerprint},
-                    RedlockReplies::decodeStatus))
-        .thenApply(
-            status -> {
-              server.setRunId(status.runId());
-              String misconfiguration = findMisconfiguration(server, status);
-              boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
-              server.setMisconfiguration(
-                  misconfiguration == null && foreign
-                      ? configMismatchMessage(server)
-                      : misconfiguration,
-                  misconfiguration == null && foreign);
-              return status;
-            });
+        .thenCompose(nothing ->
+            server.callScript(
+                RedlockScript.REDLOCK_STATUS.text(),
+                "STATUS",
+                ERROR_SUBJECT,
+                RedlockKeys.forServerState(),
+                new byte[][] {configFingerprint},
+                RedlockReplies::decodeStatus))
+        .thenApply(status -> {
+          server.setRunId(status.runId());
+          String misconfiguration = findMisconfiguration(server, status);
+          boolean foreign = status.votingStatus() == RedlockReplies.VotingStatus.FOREIGN;
+          server.setMisconfiguration(
+              misconfiguration == null && foreign
+                  ? configMismatchMessage(server)
+                  : misconfiguration,
+              misconfiguration == null && foreign);
+          return status;
+        });
   }
 
   private @Nullable String findMisconfiguration(RedlockServer server, ServerStatus status) {

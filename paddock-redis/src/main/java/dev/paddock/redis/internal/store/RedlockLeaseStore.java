@@ -124,12 +124,11 @@ public final class RedlockLeaseStore implements LeaseStore, LeaseExpiry {
     RedlockGroup group = createGroup(nodes, leaseTimeMax, environment, options);
     return new RedlockStartupCheck(group, options.connectTimeout())
         .start()
-        .thenApply(
-            opened -> {
-              RedlockLeaseStore store = new RedlockLeaseStore(group);
-              store.monitor.start();
-              return store;
-            });
+        .thenApply(opened -> {
+          RedlockLeaseStore store = new RedlockLeaseStore(group);
+          store.monitor.start();
+          return store;
+        });
   }
 
   /**

@@ -111,17 +111,15 @@ final class RedlockMonitor {
     }
 
     void checkUnlessRecent() {
-      serial.execute(
-          () -> {
-            if (checkInProgress || awaitsLeaseExpiry) {
-              return;
-            }
-            long since =
-                TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lastCheckNanos);
-            if (since >= MIN_RECHECK_GAP_MILLIS) {
-              checkAndReadmit();
-            }
-          });
+      serial.execute(() -> {
+        if (checkInProgress || awaitsLeaseExpiry) {
+          return;
+        }
+        long since = TimeUnit.NANOSECONDS.toMillis(group.environment().nanoTime() - lastCheckNanos);
+        if (since >= MIN_RECHECK_GAP_MILLIS) {
+          checkAndReadmit();
+        }
+      });
     }
 
     private void checkAndReadmit() {
@@ -139,13 +137,11 @@ final class RedlockMonitor {
               4 * group.commandTimeoutNanos(),
               server,
               group.refreshStatus(server).thenCompose(this::readmitIfNeeded))
-          .whenComplete(
-              (nextMillis, error) ->
-                  serial.execute(
-                      () -> {
-                        checkInProgress = false;
-                        scheduleCheck(addJitter(error == null ? nextMillis : RETRY_DELAY_MILLIS));
-                      }));
+          .whenComplete((nextMillis, error) ->
+              serial.execute(() -> {
+                checkInProgress = false;
+                scheduleCheck(addJitter(error == null ? nextMillis : RETRY_DELAY_MILLIS));
+              }));
     }
 
     private long addJitter(long millis) {
@@ -179,14 +175,10 @@ final class RedlockMonitor {
       CounterCollector collector = new CounterCollector(server);
       return collector
           .start()
-          .thenCompose(
-              counters ->
-                  group.callReadmitScript(server, encodeReadmitArgs("REPAIR", runId, counters)))
-          .thenApply(
-              repaired ->
-                  repaired.status() == ReadmitStatus.VOTING
-                      ? checkIntervalMillis
-                      : RETRY_DELAY_MILLIS);
+          .thenCompose(counters ->
+              group.callReadmitScript(server, encodeReadmitArgs("REPAIR", runId, counters)))
+          .thenApply(repaired ->
+              repaired.status() == ReadmitStatus.VOTING ? checkIntervalMillis : RETRY_DELAY_MILLIS);
     }
   }
 
@@ -194,11 +186,10 @@ final class RedlockMonitor {
     List<byte[]> all = new ArrayList<>();
     all.add(RedlockGroup.ascii(action));
     all.add(RedlockGroup.ascii(runId));
-    counters.forEach(
-        (bucket, token) -> {
-          all.add(RedlockGroup.ascii(bucket));
-          all.add(RedlockGroup.ascii(Long.toString(token)));
-        });
+    counters.forEach((bucket, token) -> {
+      all.add(RedlockGroup.ascii(bucket));
+      all.add(RedlockGroup.ascii(Long.toString(token)));
+    });
     return all.toArray(new byte[0][]);
   }
 

@@ -82,21 +82,20 @@ final class RedlockServer {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
-    return reply.thenAccept(
-        micros -> {
-          if (micros == null || micros < 0) {
-            throw StoreFailures.noEffect("unexpected reply to TIME");
-          }
-          ServerClocks clocks =
-              new ServerClocks(
-                  transport,
-                  environment,
-                  EMPTY_ROUTING_KEY,
-                  ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1),
-                  transport.nodeOf(EMPTY_ROUTING_KEY));
-          connectedState.compareAndSet(
-              null, new ConnectedState(clocks, new ScriptCaller(transport, environment, clocks)));
-        });
+    return reply.thenAccept(micros -> {
+      if (micros == null || micros < 0) {
+        throw StoreFailures.noEffect("unexpected reply to TIME");
+      }
+      ServerClocks clocks =
+          new ServerClocks(
+              transport,
+              environment,
+              EMPTY_ROUTING_KEY,
+              ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1),
+              transport.nodeOf(EMPTY_ROUTING_KEY));
+      connectedState.compareAndSet(
+          null, new ConnectedState(clocks, new ScriptCaller(transport, environment, clocks)));
+    });
   }
 
   /** Estimates the server's time. Uses the local clock until {@link #syncClockOnce} succeeds. */

@@ -59,35 +59,31 @@ final class RedlockStartupCheck implements RedlockRound.Listener<ServerStatus> {
             connectTimeout.toNanos(),
             group::refreshStatus,
             this);
-    serial.execute(
-        () -> {
-          slowServerTimer =
-              group.schedule(
-                  () ->
-                      serial.execute(
-                          () -> {
-                            slowServerWaitOver = true;
-                            completeIfDecided();
-                          }),
-                  waitForAll
-                      ? connectTimeout.toNanos()
-                      : Math.min(connectTimeout.toNanos(), group.commandTimeoutNanos()));
-          round.start();
-        });
+    serial.execute(() -> {
+      slowServerTimer =
+          group.schedule(
+              () ->
+                  serial.execute(() -> {
+                    slowServerWaitOver = true;
+                    completeIfDecided();
+                  }),
+              waitForAll
+                  ? connectTimeout.toNanos()
+                  : Math.min(connectTimeout.toNanos(), group.commandTimeoutNanos()));
+      round.start();
+    });
     CompletionStage<List<RedlockServer>> done = result;
-    done.whenComplete(
-        (servers, error) -> {
-          serial.execute(
-              () -> {
-                round.stopWaiting();
-                if (slowServerTimer != null) {
-                  slowServerTimer.cancel();
-                }
-              });
-          if (error != null) {
-            group.close();
-          }
-        });
+    done.whenComplete((servers, error) -> {
+      serial.execute(() -> {
+        round.stopWaiting();
+        if (slowServerTimer != null) {
+          slowServerTimer.cancel();
+        }
+      });
+      if (error != null) {
+        group.close();
+      }
+    });
     return result;
   }
 

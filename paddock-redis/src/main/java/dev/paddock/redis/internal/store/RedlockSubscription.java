@@ -63,9 +63,8 @@ final class RedlockSubscription implements HintSubscription {
       subscriptions.add(subscription);
       subscription
           .ready()
-          .whenComplete(
-              (ok, error) ->
-                  serial.execute(() -> onSubscribed(error == null && Boolean.TRUE.equals(ok))));
+          .whenComplete((ok, error) ->
+              serial.execute(() -> onSubscribed(error == null && Boolean.TRUE.equals(ok))));
     }
   }
 
@@ -131,17 +130,16 @@ final class RedlockSubscription implements HintSubscription {
 
   @Override
   public void close() {
-    serial.execute(
-        () -> {
-          if (closed) {
-            return;
-          }
-          closed = true;
-          if (timer != null) {
-            timer.cancel();
-          }
-          subscriptions.forEach(HintSubscription::close);
-          ready.complete(false);
-        });
+    serial.execute(() -> {
+      if (closed) {
+        return;
+      }
+      closed = true;
+      if (timer != null) {
+        timer.cancel();
+      }
+      subscriptions.forEach(HintSubscription::close);
+      ready.complete(false);
+    });
   }
 }

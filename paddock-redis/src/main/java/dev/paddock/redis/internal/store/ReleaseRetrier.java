@@ -58,20 +58,19 @@ final class ReleaseRetrier {
             group.commandTimeoutNanos(),
             pending.server,
             RedlockRelease.send(pending.server, pending.name, pending.owner))
-        .whenComplete(
-            (released, error) -> {
-              Long untilNanos = deadlineNanosByRelease.get(pending);
-              if (error == null
-                  || group.isClosed()
-                  || untilNanos == null
-                  || untilNanos - group.environment().nanoTime() <= 0) {
-                deadlineNanosByRelease.remove(pending);
-                return;
-              }
-              long pauseNanos = backoff.nextJitteredNanos(group.environment().randomLong());
-              if (group.schedule(() -> release(pending, backoff), pauseNanos) == null) {
-                deadlineNanosByRelease.remove(pending);
-              }
-            });
+        .whenComplete((released, error) -> {
+          Long untilNanos = deadlineNanosByRelease.get(pending);
+          if (error == null
+              || group.isClosed()
+              || untilNanos == null
+              || untilNanos - group.environment().nanoTime() <= 0) {
+            deadlineNanosByRelease.remove(pending);
+            return;
+          }
+          long pauseNanos = backoff.nextJitteredNanos(group.environment().randomLong());
+          if (group.schedule(() -> release(pending, backoff), pauseNanos) == null) {
+            deadlineNanosByRelease.remove(pending);
+          }
+        });
   }
 }

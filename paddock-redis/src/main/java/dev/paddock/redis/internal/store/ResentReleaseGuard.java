@@ -30,15 +30,14 @@ final class ResentReleaseGuard {
     Object connection = transport.nodeOf(key);
     return command
         .get()
-        .thenApply(
-            reply -> {
-              if (!leaseFound.test(reply) && !connection.equals(transport.nodeOf(key))) {
-                throw StoreFailures.unknownOutcome(
-                    "RELEASE of the lease "
-                        + name
-                        + ": the connection was lost, and the lease was gone after reconnecting");
-              }
-              return reply;
-            });
+        .thenApply(reply -> {
+          if (!leaseFound.test(reply) && !connection.equals(transport.nodeOf(key))) {
+            throw StoreFailures.unknownOutcome(
+                "RELEASE of the lease "
+                    + name
+                    + ": the connection was lost, and the lease was gone after reconnecting");
+          }
+          return reply;
+        });
   }
 }

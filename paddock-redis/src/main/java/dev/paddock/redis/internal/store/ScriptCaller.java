@@ -79,28 +79,27 @@ final class ScriptCaller {
     } catch (RuntimeException e) {
       stage = CompletableFuture.failedFuture(e);
     }
-    stage.whenComplete(
-        (reply, error) -> {
-          if (error == null) {
-            T value;
-            try {
-              value =
-                  decoder.decode(
-                      reply, millis -> clocks.recordServerTime(server, keys[0], sent, millis));
-            } catch (ReplyParser.MalformedReply e) {
-              result.completeExceptionally(
-                  StoreErrors.malformedReply(operation, subject, String.valueOf(e.getMessage())));
-              return;
-            }
-            result.complete(value);
-            return;
-          }
-          Throwable cause = FutureErrors.unwrapAll(error);
-          if (!sendSource && StoreErrors.classify(cause) == RedisError.NO_SCRIPT) {
-            send(script, operation, subject, keys, args, true, decoder, result);
-          } else {
-            result.completeExceptionally(StoreErrors.of(operation, subject, cause));
-          }
-        });
+    stage.whenComplete((reply, error) -> {
+      if (error == null) {
+        T value;
+        try {
+          value =
+              decoder.decode(
+                  reply, millis -> clocks.recordServerTime(server, keys[0], sent, millis));
+        } catch (ReplyParser.MalformedReply e) {
+          result.completeExceptionally(
+              StoreErrors.malformedReply(operation, subject, String.valueOf(e.getMessage())));
+          return;
+        }
+        result.complete(value);
+        return;
+      }
+      Throwable cause = FutureErrors.unwrapAll(error);
+      if (!sendSource && StoreErrors.classify(cause) == RedisError.NO_SCRIPT) {
+        send(script, operation, subject, keys, args, true, decoder, result);
+      } else {
+        result.completeExceptionally(StoreErrors.of(operation, subject, cause));
+      }
+    });
   }
 }

@@ -199,12 +199,11 @@ final class ServerClocks {
       // Ignore the failure and keep the current estimate. TIME is sent again on a later use.
       return;
     }
-    reply.whenComplete(
-        (micros, error) -> {
-          if (error == null && micros != null && micros >= 0) {
-            addSample(clock.server, key, Sample.of(now, environment.nanoTime(), micros, 1));
-          }
-        });
+    reply.whenComplete((micros, error) -> {
+      if (error == null && micros != null && micros >= 0) {
+        addSample(clock.server, key, Sample.of(now, environment.nanoTime(), micros, 1));
+      }
+    });
   }
 
   int serverCount() {

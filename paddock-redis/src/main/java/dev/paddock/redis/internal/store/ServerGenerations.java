@@ -54,23 +54,21 @@ final class ServerGenerations {
     byte[] valueKey = valueFormat.valueKey(key);
     boolean nodesKnown = knowsNodeOf(valueKey);
     return readInfo(valueKey, allShards && !nodesKnown)
-        .thenCompose(
-            info -> {
-              boolean denied = info.startsWith("process:");
-              boolean mayBeSharded = denied || CLUSTER_MODE.matcher(info).find();
-              if (!allShards || !mayBeSharded || generationOf(info) == 0) {
-                return completedFuture(
-                    new Generation(generationOf(info), nodesKnown || !mayBeSharded));
-              }
-              List<Integer> slots = nodesKnown ? oneSlotPerPrimary() : parseFirstSlots(info);
-              if (denied && slots.size() < 2) {
-                slots =
-                    IntStream.range(0, PROBED_SLOT_COUNT)
-                        .mapToObj(i -> i * SlotTags.SLOT_COUNT / PROBED_SLOT_COUNT)
-                        .toList();
-              }
-              return readAcrossShards(valueKey, slots);
-            });
+        .thenCompose(info -> {
+          boolean denied = info.startsWith("process:");
+          boolean mayBeSharded = denied || CLUSTER_MODE.matcher(info).find();
+          if (!allShards || !mayBeSharded || generationOf(info) == 0) {
+            return completedFuture(new Generation(generationOf(info), nodesKnown || !mayBeSharded));
+          }
+          List<Integer> slots = nodesKnown ? oneSlotPerPrimary() : parseFirstSlots(info);
+          if (denied && slots.size() < 2) {
+            slots =
+                IntStream.range(0, PROBED_SLOT_COUNT)
+                    .mapToObj(i -> i * SlotTags.SLOT_COUNT / PROBED_SLOT_COUNT)
+                    .toList();
+          }
+          return readAcrossShards(valueKey, slots);
+        });
   }
 
   /** Returns whether there is only one server, or the transport knows the cluster's layout. */
@@ -122,11 +120,10 @@ final class ServerGenerations {
               .toCompletableFuture());
     }
     return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
-        .thenApply(
-            all ->
-                ids.contains(0L)
-                    ? Generation.UNKNOWN
-                    : new Generation(ids.stream().mapToLong(id -> id).sum(), true));
+        .thenApply(all ->
+            ids.contains(0L)
+                ? Generation.UNKNOWN
+                : new Generation(ids.stream().mapToLong(id -> id).sum(), true));
   }
 
   private CompletionStage<String> readInfo(byte[] key, boolean withNodes) {

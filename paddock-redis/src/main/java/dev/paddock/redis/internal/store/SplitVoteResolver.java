@@ -82,9 +82,8 @@ final class SplitVoteResolver {
   CompletionStage<Boolean> releaseAndCheckHeld(long roundTripNanos) {
     long retryNanos = group.environment().nanoTime() + retryDelayNanos(roundTripNanos);
     return countMatching(grantingServers, this::releaseVote)
-        .thenCompose(
-            released ->
-                released == grantingServers.size() ? checkForOtherHolder() : completed(false))
+        .thenCompose(released ->
+            released == grantingServers.size() ? checkForOtherHolder() : completed(false))
         .thenCompose(held -> held ? completed(true) : pauseUntil(retryNanos));
   }
 
@@ -103,14 +102,13 @@ final class SplitVoteResolver {
 
   private CompletionStage<Boolean> releaseVote(RedlockServer server) {
     return withDeadline(server, RedlockRelease.send(server, request.name(), request.owner()))
-        .handle(
-            (wasMine, error) -> {
-              if (error != null) {
-                retrier.release(
-                    List.of(server), request.name(), request.owner(), request.leaseMillis());
-              }
-              return error == null;
-            });
+        .handle((wasMine, error) -> {
+          if (error != null) {
+            retrier.release(
+                List.of(server), request.name(), request.owner(), request.leaseMillis());
+          }
+          return error == null;
+        });
   }
 
   private CompletionStage<Boolean> checkForOtherHolder() {

@@ -65,12 +65,11 @@ final class StoreHandshake {
       PaddockException why) {
     if (!opening.completeExceptionally(why)) {
       CompletionStage<S> opened = opening;
-      opened.whenComplete(
-          (store, error) -> {
-            if (error == null) {
-              closer.accept(store);
-            }
-          });
+      opened.whenComplete((store, error) -> {
+        if (error == null) {
+          closer.accept(store);
+        }
+      });
     }
     transport.close();
     return why;
@@ -96,20 +95,19 @@ final class StoreHandshake {
             timeout.toNanos());
     new AnyShardReader(keyOfEachServer(transport), environment::schedule)
         .send(key -> readClock(transport, environment, key))
-        .whenComplete(
-            (clocks, error) -> {
-              deadline.cancel();
-              try {
-                if (error != null) {
-                  throw StoreErrors.openFailure(FutureErrors.unwrapAll(error));
-                }
-                opening.complete(factory.apply(clocks));
-              } catch (RuntimeException e) {
-                if (opening.completeExceptionally(StoreErrors.openFailure(e))) {
-                  transport.close();
-                }
-              }
-            });
+        .whenComplete((clocks, error) -> {
+          deadline.cancel();
+          try {
+            if (error != null) {
+              throw StoreErrors.openFailure(FutureErrors.unwrapAll(error));
+            }
+            opening.complete(factory.apply(clocks));
+          } catch (RuntimeException e) {
+            if (opening.completeExceptionally(StoreErrors.openFailure(e))) {
+              transport.close();
+            }
+          }
+        });
     return opening;
   }
 
@@ -125,15 +123,14 @@ final class StoreHandshake {
     long sent = environment.nanoTime();
     return transport
         .timeMicros(key)
-        .thenApply(
-            micros -> {
-              if (micros == null || micros < 0) {
-                throw StoreFailures.noEffect(
-                    "the Redis store can't be opened: unexpected reply to TIME");
-              }
-              var first = ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1);
-              return new ServerClocks(transport, environment, key, first, transport.nodeOf(key));
-            });
+        .thenApply(micros -> {
+          if (micros == null || micros < 0) {
+            throw StoreFailures.noEffect(
+                "the Redis store can't be opened: unexpected reply to TIME");
+          }
+          var first = ServerClocks.Sample.of(sent, environment.nanoTime(), micros, 1);
+          return new ServerClocks(transport, environment, key, first, transport.nodeOf(key));
+        });
   }
 
   private static StoreException connectTimeoutException(Duration left) {

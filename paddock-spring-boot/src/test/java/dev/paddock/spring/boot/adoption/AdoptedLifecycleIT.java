@@ -86,12 +86,11 @@ final class AdoptedLifecycleIT {
   }
 
   private static Consumer<AnnotationConfigApplicationContext> explicit() {
-    return Instance.manager(
-        factory ->
-            RedisCacheManager.builder(
-                    AdoptableCacheWriter.of(RedisCacheWriter.nonLockingRedisCacheWriter(factory)))
-                .enableStatistics()
-                .build());
+    return Instance.manager(factory ->
+        RedisCacheManager.builder(
+                AdoptableCacheWriter.of(RedisCacheWriter.nonLockingRedisCacheWriter(factory)))
+            .enableStatistics()
+            .build());
   }
 
   @ParameterizedTest

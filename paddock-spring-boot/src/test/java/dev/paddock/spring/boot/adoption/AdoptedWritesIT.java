@@ -122,18 +122,17 @@ final class AdoptedWritesIT {
     HeldQuery old = new HeldQuery(() -> "old");
 
     var load =
-        Instance.TRANSACTION.execute(
-            status -> {
-              assertThat(
-                      all
-                          ? writer.cache("books").invalidate()
-                          : writer.cache("books").evictIfPresent("1"))
-                  .isFalse();
-              writer.library.save("2", "put");
-              var started = later(() -> reader.library.find("1", old));
-              old.awaitRuns(1);
-              return started;
-            });
+        Instance.TRANSACTION.execute(status -> {
+          assertThat(
+                  all
+                      ? writer.cache("books").invalidate()
+                      : writer.cache("books").evictIfPresent("1"))
+              .isFalse();
+          writer.library.save("2", "put");
+          var started = later(() -> reader.library.find("1", old));
+          old.awaitRuns(1);
+          return started;
+        });
 
     assertThat(writer.library.find("1", () -> "new")).isEqualTo("new");
     old.release();
@@ -175,22 +174,20 @@ final class AdoptedWritesIT {
         Arrays.stream(RedisCache.class.getDeclaredMethods())
             .anyMatch(method -> method.getName().equals("evictIfPresent"));
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          assertThat(books.evictIfPresent("stored")).isEqualTo(reports);
-          assertThat(books.evictIfPresent("loading")).isFalse();
-          assertThat(Marks.otherKeys(redis.console())).isEmpty();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      assertThat(books.evictIfPresent("stored")).isEqualTo(reports);
+      assertThat(books.evictIfPresent("loading")).isFalse();
+      assertThat(Marks.otherKeys(redis.console())).isEmpty();
+    });
     old.release();
     load.join();
     long before = commands();
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          for (int id = 0; id < 100; id++) {
-            assertThat(books.evictIfPresent("absent" + id)).isFalse();
-            books.evict("evicted" + id);
-          }
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      for (int id = 0; id < 100; id++) {
+        assertThat(books.evictIfPresent("absent" + id)).isFalse();
+        books.evict("evicted" + id);
+      }
+    });
 
     assertThat(cached(app, "evicted99")).isNull();
     assertThat(commands() - before).isBetween(100L, 205L);
@@ -239,15 +236,14 @@ final class AdoptedWritesIT {
     Instance app = start().allowHedges();
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          app.library.find("kept", () -> "loaded");
-          app.library.find("evicted", () -> "old");
-          // This read returns only once the slow transaction has given up its lease, so the
-          // eviction below finds the key unleased.
-          later(() -> app.library.unless("evicted", () -> null)).join();
-          later(() -> app.cache("books").evictIfPresent("evicted")).join();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      app.library.find("kept", () -> "loaded");
+      app.library.find("evicted", () -> "old");
+      // This read returns only once the slow transaction has given up its lease, so the
+      // eviction below finds the key unleased.
+      later(() -> app.library.unless("evicted", () -> null)).join();
+      later(() -> app.cache("books").evictIfPresent("evicted")).join();
+    });
 
     app.awaitIdle();
     assertThat(cached(app, "kept")).isEqualTo("loaded");
@@ -261,18 +257,17 @@ final class AdoptedWritesIT {
     Instance app = start(CLIENT + client);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          for (String key : List.of("kept", "evicted")) {
-            app.library.find(key, () -> "first");
-            if (evicts) {
-              app.cache("books").evictIfPresent(key);
-            }
-            app.library.find(key, () -> "second");
-            app.library.find(key, () -> "last");
-          }
-          later(() -> app.cache("books").evictIfPresent("evicted")).join();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      for (String key : List.of("kept", "evicted")) {
+        app.library.find(key, () -> "first");
+        if (evicts) {
+          app.cache("books").evictIfPresent(key);
+        }
+        app.library.find(key, () -> "second");
+        app.library.find(key, () -> "last");
+      }
+      later(() -> app.cache("books").evictIfPresent("evicted")).join();
+    });
 
     assertThat(app.library.find("kept", () -> "new")).isEqualTo("last");
     assertThat(app.library.find("evicted", () -> "new")).isEqualTo("new");

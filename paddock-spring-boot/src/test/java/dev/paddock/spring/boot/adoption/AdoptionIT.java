@@ -195,9 +195,8 @@ final class AdoptionIT {
             .serializeValuesWith(SerializationPair.fromSerializer(serializer));
     Library library =
         start(
-                manager(
-                    factory ->
-                        RedisCacheManager.builder(factory).cacheDefaults(configuration).build()))
+                manager(factory ->
+                    RedisCacheManager.builder(factory).cacheDefaults(configuration).build()))
             .library;
     library.unless("1", () -> "draft");
     library.unless("1", () -> "Tides");
@@ -433,9 +432,8 @@ final class AdoptionIT {
     Library there = start(manager(AdoptionIT::answeringAtOnce)).library;
     HeldQuery query = new HeldQuery(() -> "Tides");
     var calls =
-        later(
-            () ->
-                Stream.of(here, here, there, there).map(each -> each.future("1", query)).toList());
+        later(() ->
+            Stream.of(here, here, there, there).map(each -> each.future("1", query)).toList());
     eventually(calls::isDone);
     query.release();
     assertThat(calls.join()).extracting(CompletableFuture::join).containsOnly("Tides");
@@ -480,16 +478,15 @@ final class AdoptionIT {
             .getBean(RedisConnectionFactory.class);
     Instance instance =
         start(
-            manager(
-                factory -> {
-                  RedisCacheManager lists =
-                      RedisCacheManager.builder(other)
-                          .initialCacheNames(Set.of("lists"))
-                          .disableCreateOnMissingCache()
-                          .build();
-                  lists.initializeCaches();
-                  return new CompositeCacheManager(lists, RedisCacheManager.create(factory));
-                }));
+            manager(factory -> {
+              RedisCacheManager lists =
+                  RedisCacheManager.builder(other)
+                      .initialCacheNames(Set.of("lists"))
+                      .disableCreateOnMissingCache()
+                      .build();
+              lists.initializeCaches();
+              return new CompositeCacheManager(lists, RedisCacheManager.create(factory));
+            }));
     assertHerdLoadsOnce(Shape.LIST, instance);
     assertThat(redis.console().command("DBSIZE")).isEqualTo(0L);
     assertHerdLoadsOnce(Shape.PLAIN, instance);
@@ -602,13 +599,12 @@ final class AdoptionIT {
         Paddock paddock =
             Paddock.newBuilder()
                 .commandTimeout(Duration.ofMinutes(1))
-                .store(
-                    (environment, options) ->
-                        RedisFillStore.open(
-                            new FactoryTransport(
-                                app.context.getBean(RedisConnectionFactory.class), environment),
-                            environment,
-                            options))
+                .store((environment, options) ->
+                    RedisFillStore.open(
+                        new FactoryTransport(
+                            app.context.getBean(RedisConnectionFactory.class), environment),
+                        environment,
+                        options))
                 .build()) {
       endpoint.hideKeysFromScripts();
       redis.console().command("MSET", "user:1", "old", "user:2", "old");
@@ -691,33 +687,31 @@ final class AdoptionIT {
 
   /** Waits until the instance's loads hold a lease on the current primary. */
   private static void awaitLeases(Instance instance, SentinelGroup group) {
-    eventually(
-        () -> {
-          String id = UUID.randomUUID().toString();
-          Library.Query leases =
-              () ->
-                  String.valueOf(
-                      group
-                          .primary()
-                          .console()
-                          .command(
-                              "EVAL",
-                              "redis.call('SELECT', 2) return #redis.call('KEYS', ARGV[1])",
-                              "0",
-                              "pdk:adopted:*" + id));
-          return later(() -> instance.library.find(id, leases).equals("1"))
-              .exceptionally(reconnecting -> false)
-              .join();
-        });
+    eventually(() -> {
+      String id = UUID.randomUUID().toString();
+      Library.Query leases =
+          () ->
+              String.valueOf(
+                  group
+                      .primary()
+                      .console()
+                      .command(
+                          "EVAL",
+                          "redis.call('SELECT', 2) return #redis.call('KEYS', ARGV[1])",
+                          "0",
+                          "pdk:adopted:*" + id));
+      return later(() -> instance.library.find(id, leases).equals("1"))
+          .exceptionally(reconnecting -> false)
+          .join();
+    });
   }
 
   private static CompletableFuture<String> findAs(
       String tenant, Instance instance, Library.Query query) {
-    return later(
-        () -> {
-          Library.TENANT.set(tenant);
-          return instance.library.find("1", query);
-        });
+    return later(() -> {
+      Library.TENANT.set(tenant);
+      return instance.library.find("1", query);
+    });
   }
 
   @Test
@@ -753,15 +747,13 @@ final class AdoptionIT {
             .getBean(RedisConnectionFactory.class);
     Instance instance =
         start(
-            manager(
-                factory ->
-                    RedisCacheManager.create(
-                        proxy(
-                            RedisConnectionFactory.class,
-                            (proxy, method, args) ->
-                                method.invoke(
-                                    Library.TENANT.get().equals("south") ? south : factory,
-                                    args)))));
+            manager(factory ->
+                RedisCacheManager.create(
+                    proxy(
+                        RedisConnectionFactory.class,
+                        (proxy, method, args) ->
+                            method.invoke(
+                                Library.TENANT.get().equals("south") ? south : factory, args)))));
     assertHerdLoadsOnce(Shape.PLAIN, instance);
     HeldQuery query = new HeldQuery(Library.TENANT::get);
     var calls =
@@ -781,21 +773,19 @@ final class AdoptionIT {
   void transactionAwareManager_storesTheLoadedValueAtCommit() {
     Instance instance =
         start(manager(factory -> RedisCacheManager.builder(factory).transactionAware().build()));
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          instance.library.find("1", () -> "Tides");
-          assertThat(exists("books::1")).isFalse();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      instance.library.find("1", () -> "Tides");
+      assertThat(exists("books::1")).isFalse();
+    });
     assertThat(instance.library.find("1", () -> "cold")).isEqualTo("Tides");
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          instance.library.find("2", () -> "uncommitted");
-          assertThat(instance.library.find("2", () -> "again")).isEqualTo("again");
-          assertThat(later(() -> instance.library.find("2", () -> "committed")).join())
-              .isEqualTo("committed");
-          status.setRollbackOnly();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      instance.library.find("2", () -> "uncommitted");
+      assertThat(instance.library.find("2", () -> "again")).isEqualTo("again");
+      assertThat(later(() -> instance.library.find("2", () -> "committed")).join())
+          .isEqualTo("committed");
+      status.setRollbackOnly();
+    });
     instance.awaitIdle();
     assertThat(instance.library.find("2", () -> "cold")).isEqualTo("committed");
   }
@@ -807,23 +797,22 @@ final class AdoptionIT {
     Instance instance = start(ADOPTED);
     HeldQuery outside = new HeldQuery(() -> "old");
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          if (clears) {
-            instance.cache("books").invalidate();
-          } else {
-            instance.cache("books").evict("1");
-          }
-          var older = later(() -> instance.library.find("1", outside));
-          outside.awaitRuns(1);
-          Library.Query own =
-              () -> {
-                outside.release();
-                older.join();
-                return "new";
-              };
-          assertThat(instance.library.sync("1", own)).isEqualTo("new");
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      if (clears) {
+        instance.cache("books").invalidate();
+      } else {
+        instance.cache("books").evict("1");
+      }
+      var older = later(() -> instance.library.find("1", outside));
+      outside.awaitRuns(1);
+      Library.Query own =
+          () -> {
+            outside.release();
+            older.join();
+            return "new";
+          };
+      assertThat(instance.library.sync("1", own)).isEqualTo("new");
+    });
 
     assertThat(instance.library.find("1", () -> "uncached")).isEqualTo("new");
   }
@@ -918,13 +907,12 @@ final class AdoptionIT {
   void customWriterWithoutAConnectionFactory_staysUnprotected_withOneWarning(CapturedOutput log) {
     Instance instance =
         start(
-            manager(
-                factory -> {
-                  RedisCacheWriter writer = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
-                  return RedisCacheManager.builder(
-                          proxy(RedisCacheWriter.class, new Renaming(null, () -> writer)))
-                      .build();
-                }),
+            manager(factory -> {
+              RedisCacheWriter writer = RedisCacheWriter.nonLockingRedisCacheWriter(factory);
+              return RedisCacheManager.builder(
+                      proxy(RedisCacheWriter.class, new Renaming(null, () -> writer)))
+                  .build();
+            }),
             JEDIS);
     instance.library.find("1", () -> "Tides");
     assertThat(instance.library.find("1", () -> "cold")).isEqualTo("Tides");

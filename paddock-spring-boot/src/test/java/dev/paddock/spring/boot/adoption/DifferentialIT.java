@@ -282,13 +282,12 @@ final class DifferentialIT {
           "returned "
               + (transaction > 1
                   ? call.get()
-                  : Instance.TRANSACTION.execute(
-                      status -> {
-                        if (transaction == 0) {
-                          status.setRollbackOnly();
-                        }
-                        return call.get();
-                      })));
+                  : Instance.TRANSACTION.execute(status -> {
+                    if (transaction == 0) {
+                      status.setRollbackOnly();
+                    }
+                    return call.get();
+                  })));
     } catch (RuntimeException e) {
       trace.add(
           "threw "

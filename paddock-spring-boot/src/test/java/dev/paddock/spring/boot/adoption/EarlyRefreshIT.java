@@ -108,13 +108,12 @@ final class EarlyRefreshIT {
   /** Reads the key until a hit starts the refresh query, and returns that call. */
   private CompletableFuture<String> refreshing(Shape shape, HeldQuery query) {
     var call =
-        later(
-            () ->
-                Stream.generate(() -> shape.read(app.library, id, query))
-                    .limit(HITS)
-                    .filter(result -> !result.equals("old"))
-                    .findFirst()
-                    .orElse("never refreshed"));
+        later(() ->
+            Stream.generate(() -> shape.read(app.library, id, query))
+                .limit(HITS)
+                .filter(result -> !result.equals("old"))
+                .findFirst()
+                .orElse("never refreshed"));
     eventually(() -> query.runs() == 1 || call.isDone());
     assertThat(call).isNotDone();
     return call;
@@ -151,10 +150,9 @@ final class EarlyRefreshIT {
   void failedRefresh_returnsTheCachedValue_andLeavesItStored(Shape shape) {
     String stored = due(shape);
     Query failing =
-        counted(
-            () -> {
-              throw new IllegalStateException("the database is down");
-            });
+        counted(() -> {
+          throw new IllegalStateException("the database is down");
+        });
 
     assertThat(hits(() -> shape.read(app.library, id, failing))).containsOnly("old");
 
@@ -210,10 +208,9 @@ final class EarlyRefreshIT {
   void callerInATransaction_doesNotRefresh(Shape shape) {
     due(shape);
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status ->
-            assertThat(hits(() -> shape.read(app.library, id, counted(() -> "uncommitted"))))
-                .containsOnly("old"));
+    Instance.TRANSACTION.executeWithoutResult(status ->
+        assertThat(hits(() -> shape.read(app.library, id, counted(() -> "uncommitted"))))
+            .containsOnly("old"));
 
     assertThat(runs).hasValue(0);
     assertThat(hits(() -> shape.read(app.library, id, () -> "committed"))).contains("committed");
@@ -224,12 +221,11 @@ final class EarlyRefreshIT {
     due(Shape.MONO);
 
     assertThat(
-            hits(
-                () ->
-                    app.library
-                        .mono(id, () -> Mono.fromSupplier(counted(() -> "uncommitted")))
-                        .contextWrite(TransactionContextManager.createTransactionContext())
-                        .block()))
+            hits(() ->
+                app.library
+                    .mono(id, () -> Mono.fromSupplier(counted(() -> "uncommitted")))
+                    .contextWrite(TransactionContextManager.createTransactionContext())
+                    .block()))
         .containsOnly("old");
     assertThat(runs).hasValue(0);
   }
@@ -240,13 +236,12 @@ final class EarlyRefreshIT {
     try (EngineLog log = new EngineLog();
         Instance fresh = new Instance(redis.port(), REFRESHING)) {
       fresh.library.sync(id, () -> "old");
-      Instance.TRANSACTION.executeWithoutResult(
-          status -> {
-            for (int i = 0; i < 250; i++) {
-              fresh.library.find(id, () -> "new");
-              fresh.library.sync(id, () -> "new");
-            }
-          });
+      Instance.TRANSACTION.executeWithoutResult(status -> {
+        for (int i = 0; i < 250; i++) {
+          fresh.library.find(id, () -> "new");
+          fresh.library.sync(id, () -> "new");
+        }
+      });
 
       assertThat(log.lines())
           .filteredOn(warning -> warning.contains("only been called inside transactions"))
@@ -291,11 +286,10 @@ final class EarlyRefreshIT {
   void refreshThatEvictsItsOwnKey_isStillStored() {
     due(Shape.SYNC);
     Query evicting =
-        counted(
-            () -> {
-              app.cache("books").evictIfPresent(id);
-              return "new";
-            });
+        counted(() -> {
+          app.cache("books").evictIfPresent(id);
+          return "new";
+        });
 
     for (int i = 0; i < HITS && runs.get() == 0; i++) {
       app.library.sync(id, evicting);
@@ -308,11 +302,10 @@ final class EarlyRefreshIT {
   void interruptedRefresh_returnsTheCachedValue_andKeepsTheInterrupt() {
     due(Shape.PLAIN);
     Query interrupted =
-        counted(
-            () -> {
-              Thread.currentThread().interrupt();
-              throw new IllegalStateException(new InterruptedException());
-            });
+        counted(() -> {
+          Thread.currentThread().interrupt();
+          throw new IllegalStateException(new InterruptedException());
+        });
 
     for (int i = 0; i < HITS && runs.get() == 0; i++) {
       assertThat(app.library.find(id, interrupted)).isEqualTo("old");

@@ -98,21 +98,19 @@ final class EvictAgainIT {
 
   /** Repeats the steps until they are quick enough to end before their eviction is repeated. */
   private static void withinDelay(Runnable steps) {
-    eventually(
-        () -> {
-          long start = System.nanoTime();
-          steps.run();
-          return System.nanoTime() - start < DELAY.toNanos();
-        });
+    eventually(() -> {
+      long start = System.nanoTime();
+      steps.run();
+      return System.nanoTime() - start < DELAY.toNanos();
+    });
   }
 
   private static void assertRepeated(Instance app, String id, Runnable eviction) {
-    withinDelay(
-        () -> {
-          eviction.run();
-          app.awaitIdle();
-          assertThat(read(app, id, "old")).isEqualTo("old");
-        });
+    withinDelay(() -> {
+      eviction.run();
+      app.awaitIdle();
+      assertThat(read(app, id, "old")).isEqualTo("old");
+    });
     awaitRepair(app, id);
   }
 
@@ -162,16 +160,15 @@ final class EvictAgainIT {
             assertThat(read(app, "1", "new")).isEqualTo("old");
           };
       for (boolean commits : List.of(true, false)) {
-        TRANSACTION.executeWithoutResult(
-            status -> {
-              app.library.evict("1");
-              // A put keeps the commit itself from evicting the key again.
-              app.library.save("1", "old");
-              slowUpdate.run();
-              if (!commits) {
-                status.setRollbackOnly();
-              }
-            });
+        TRANSACTION.executeWithoutResult(status -> {
+          app.library.evict("1");
+          // A put keeps the commit itself from evicting the key again.
+          app.library.save("1", "old");
+          slowUpdate.run();
+          if (!commits) {
+            status.setRollbackOnly();
+          }
+        });
         awaitRepair(app, "1");
       }
       app.context.getBean(Editor.class).evictBefore("1", slowUpdate);
@@ -217,20 +214,19 @@ final class EvictAgainIT {
   void repeat_thatTimesOutOnJedis_isReplayedAfterTheStall() {
     try (Instance app = start(CLIENT + "jedis", "spring.data.redis.timeout=1s");
         EngineLog log = new EngineLog()) {
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            app.cache("books").evict("1");
-            // A put keeps the commit itself from evicting the key again.
-            app.library.save("1", "old");
-            // Stall after the commit has revoked the leases, so that only the repeat fails.
-            TransactionSynchronizationManager.registerSynchronization(
-                new TransactionSynchronization() {
-                  @Override
-                  public void afterCommit() {
-                    redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
-                  }
-                });
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        app.cache("books").evict("1");
+        // A put keeps the commit itself from evicting the key again.
+        app.library.save("1", "old");
+        // Stall after the commit has revoked the leases, so that only the repeat fails.
+        TransactionSynchronizationManager.registerSynchronization(
+            new TransactionSynchronization() {
+              @Override
+              public void afterCommit() {
+                redis.console().command("CLIENT", "PAUSE", "60000", "WRITE");
+              }
+            });
+      });
       log.awaitLine("will be replayed");
       assertThat(redis.console().command("EXISTS", "books::1")).isEqualTo(1L);
 
@@ -293,11 +289,10 @@ final class EvictAgainIT {
   void clear_withACustomBatchStrategy_warnsAndKeepsWhatThatSpares(CapturedOutput output) {
     BatchStrategy sparesAll = (connection, name, pattern) -> 0;
     var manager =
-        Instance.manager(
-            factory ->
-                RedisCacheManager.builder(
-                        RedisCacheWriter.nonLockingRedisCacheWriter(factory, sparesAll))
-                    .build());
+        Instance.manager(factory ->
+            RedisCacheManager.builder(
+                    RedisCacheWriter.nonLockingRedisCacheWriter(factory, sparesAll))
+                .build());
     redis.console().command("SET", "books::pinned", "kept");
     try (Instance app = new Instance(redis.port(), manager, ADOPTED, PROPERTY + "=" + DELAY)) {
       app.cache("books").invalidate();
@@ -325,14 +320,12 @@ final class EvictAgainIT {
   @Test
   void furtherEvictionsOfATransaction_registerNoFurtherCallback() {
     try (Instance app = start()) {
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            app.library.evict("1");
-            var callbacks = TransactionSynchronizationManager.getSynchronizations();
-            app.library.evict("2");
-            assertThat(TransactionSynchronizationManager.getSynchronizations())
-                .isEqualTo(callbacks);
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        app.library.evict("1");
+        var callbacks = TransactionSynchronizationManager.getSynchronizations();
+        app.library.evict("2");
+        assertThat(TransactionSynchronizationManager.getSynchronizations()).isEqualTo(callbacks);
+      });
     }
   }
 

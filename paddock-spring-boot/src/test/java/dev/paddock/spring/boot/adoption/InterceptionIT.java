@@ -148,11 +148,10 @@ final class InterceptionIT {
   }
 
   private static <T> CompletableFuture<T> as(int tenant, Supplier<T> call) {
-    return later(
-        () -> {
-          TENANT.set(tenant);
-          return call.get();
-        });
+    return later(() -> {
+      TENANT.set(tenant);
+      return call.get();
+    });
   }
 
   private static void assertKeepsTenantsApart(Instance app, Function<Library.Query, String> read) {

@@ -72,12 +72,11 @@ final class LoadedPutsIT {
   }
 
   private void loadAndPutTwiceInOneTransaction(Instance app, Runnable load) {
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          load.run();
-          app.library.save(id, "first");
-          app.cache("books").put(id, "second");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      load.run();
+      app.library.save(id, "first");
+      app.cache("books").put(id, "second");
+    });
   }
 
   @Test
@@ -144,11 +143,10 @@ final class LoadedPutsIT {
   void deferredPut_ofACacheThatWritesACopyImmediately_yieldsToAnEviction() {
     try (Instance app =
         new Instance(redis.port(), Instance.manager(LoadedPutsIT::managerThatKeepsCopies))) {
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            app.library.find(id, () -> "old");
-            later(() -> app.cache("books").evictIfPresent(id)).join();
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        app.library.find(id, () -> "old");
+        later(() -> app.cache("books").evictIfPresent(id)).join();
+      });
 
       assertThat(cached(app, id + ":copy")).isEqualTo("old");
       assertThat(cached(app, id)).isNull();
@@ -161,30 +159,28 @@ final class LoadedPutsIT {
     Function<RedisConnectionFactory, CacheManager> manager =
         factory -> {
           CacheManager aware = RedisCacheManager.builder(factory).transactionAware().build();
-          return new HomeMade.Manager(
-              name ->
-                  new CacheWrapper(aware.getCache(name)) {
-                    @Override
-                    public void put(Object key, @Nullable Object value) {
-                      super.put(key, value);
-                      if (throwing) {
-                        throw new IllegalStateException("the broker is down");
-                      }
-                      ((TransactionAwareCacheDecorator) aware.getCache("spare"))
-                          .getTargetCache()
-                          .put(key, value);
-                    }
-                  });
+          return new HomeMade.Manager(name ->
+              new CacheWrapper(aware.getCache(name)) {
+                @Override
+                public void put(Object key, @Nullable Object value) {
+                  super.put(key, value);
+                  if (throwing) {
+                    throw new IllegalStateException("the broker is down");
+                  }
+                  ((TransactionAwareCacheDecorator) aware.getCache("spare"))
+                      .getTargetCache()
+                      .put(key, value);
+                }
+              });
         };
     try (Instance app =
         new Instance(
             redis.port(),
             Instance.manager(manager).andThen(beans -> beans.register(LenientErrors.class)))) {
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            app.library.find(id, () -> "old");
-            later(() -> app.cache("books").evictIfPresent(id)).join();
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        app.library.find(id, () -> "old");
+        later(() -> app.cache("books").evictIfPresent(id)).join();
+      });
 
       assertThat(cached(app, id)).isNull();
     }
@@ -196,10 +192,9 @@ final class LoadedPutsIT {
     try (Instance app =
         new Instance(
             redis.port(),
-            Instance.manager(
-                factory ->
-                    RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory))
-                        .build()))) {
+            Instance.manager(factory ->
+                RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory))
+                    .build()))) {
       for (int round = 0; round < 20; round++) {
         String key = id + round;
         // A method that also has a @CachePut is not protected, so it puts without a lease. The

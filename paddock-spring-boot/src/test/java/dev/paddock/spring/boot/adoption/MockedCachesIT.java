@@ -112,11 +112,10 @@ final class MockedCachesIT {
         .withBean(CacheManager.class, () -> manager)
         .withBean(EarlyUser.class)
         .withUserConfiguration(Prices.class)
-        .run(
-            context -> {
-              assertThat(context.getBean(Prices.class).find("tea")).isEqualTo(100);
-              context.getBean(Prices.class).change("tea");
-            });
+        .run(context -> {
+          assertThat(context.getBean(Prices.class).find("tea")).isEqualTo(100);
+          context.getBean(Prices.class).change("tea");
+        });
   }
 
   @ParameterizedTest
@@ -188,11 +187,10 @@ final class MockedCachesIT {
         .run(context -> assertThat(context).hasNotFailed());
     assertThat(calls).doesNotContain("getConnection");
 
-    runner.run(
-        context -> {
-          assertThat(context).hasNotFailed();
-          eventually(() -> calls.contains("getConnection"));
-        });
+    runner.run(context -> {
+      assertThat(context).hasNotFailed();
+      eventually(() -> calls.contains("getConnection"));
+    });
   }
 
   @Test

@@ -190,13 +190,12 @@ final class UnseenDeletesIT {
     fleet.add(
         new Instance(
             redis.port(),
-            Instance.manager(
-                factory ->
-                    RedisCacheManager.builder(
-                            RedisCacheWriter.nonLockingRedisCacheWriter(
-                                factory, BatchStrategies.scan(100)))
-                        .enableStatistics()
-                        .build()),
+            Instance.manager(factory ->
+                RedisCacheManager.builder(
+                        RedisCacheWriter.nonLockingRedisCacheWriter(
+                            factory, BatchStrategies.scan(100)))
+                    .enableStatistics()
+                    .build()),
             "spring.data.redis.client-type=" + client));
     Instance app = fleet.get(0);
     app.library.find("1", () -> "Tides");

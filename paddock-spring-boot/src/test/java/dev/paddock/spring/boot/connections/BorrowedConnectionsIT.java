@@ -208,12 +208,11 @@ final class BorrowedConnectionsIT {
             other,
             app,
             () ->
-                eventually(
-                    () ->
-                        server
-                            .console()
-                            .text("CLIENT", "LIST", "TYPE", "pubsub")
-                            .contains("user=shop")));
+                eventually(() ->
+                    server
+                        .console()
+                        .text("CLIENT", "LIST", "TYPE", "pubsub")
+                        .contains("user=shop")));
       }
     }
   }
@@ -250,10 +249,8 @@ final class BorrowedConnectionsIT {
         loading,
         waiting,
         () ->
-            eventually(
-                () ->
-                    !((List<?>) server.console().command("PUBSUB", "CHANNELS", "*pdk*"))
-                        .isEmpty()));
+            eventually(() ->
+                !((List<?>) server.console().command("PUBSUB", "CHANNELS", "*pdk*")).isEmpty()));
   }
 
   private static void shareLoad(Instance loading, Instance waiting, Runnable duringWait) {

@@ -65,11 +65,10 @@ final class BufferPoolIT {
       assertThat(wait.join()).isEqualTo(load.join());
       assertThat(pool).isNotSameAs(ByteBufAllocator.DEFAULT);
 
-      eventually(
-          () -> {
-            app.library.find("1", () -> "unused");
-            return redis.console().text("INFO", "clients").contains("tracking_clients:1");
-          });
+      eventually(() -> {
+        app.library.find("1", () -> "unused");
+        return redis.console().text("INFO", "clients").contains("tracking_clients:1");
+      });
       assertThat(allocatorOf("flags=t ")).isSameAs(pool);
 
       int connectionsBeforeLock = channels.size();

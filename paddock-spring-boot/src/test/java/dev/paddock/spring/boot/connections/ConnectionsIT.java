@@ -79,14 +79,13 @@ final class ConnectionsIT {
               "spring.data.redis.password=p@ss word",
               "spring.data.redis.database=3",
               "spring.data.redis.client-name=shop")
-          .run(
-              context -> {
-                works(context);
-                assertThat(redis.console().text("CLIENT", "LIST").lines())
-                    .anyMatch(line -> line.matches(".* name=shop .* db=3 .*user=app.*"));
-                redis.console().command("SELECT", "3");
-                assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
-              });
+          .run(context -> {
+            works(context);
+            assertThat(redis.console().text("CLIENT", "LIST").lines())
+                .anyMatch(line -> line.matches(".* name=shop .* db=3 .*user=app.*"));
+            redis.console().command("SELECT", "3");
+            assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
+          });
     }
   }
 
@@ -95,23 +94,21 @@ final class ConnectionsIT {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       String before = redis.console().text("CLIENT", "LIST");
       Contexts.runner(redis.port())
-          .run(
-              context -> {
-                works(context);
-                assertThat(context).hasSingleBean(ClientResources.class);
-                assertThat(
-                        context
-                            .getBean(LettuceConnectionFactory.class)
-                            .getClientConfiguration()
-                            .getClientResources())
-                    .contains(context.getBean(ClientResources.class));
-              });
+          .run(context -> {
+            works(context);
+            assertThat(context).hasSingleBean(ClientResources.class);
+            assertThat(
+                    context
+                        .getBean(LettuceConnectionFactory.class)
+                        .getClientConfiguration()
+                        .getClientResources())
+                .contains(context.getBean(ClientResources.class));
+          });
       await()
           .atMost(Duration.ofSeconds(30))
-          .untilAsserted(
-              () ->
-                  assertThat(redis.console().text("CLIENT", "LIST").lines())
-                      .hasSameSizeAs(before.lines().toList()));
+          .untilAsserted(() ->
+              assertThat(redis.console().text("CLIENT", "LIST").lines())
+                  .hasSameSizeAs(before.lines().toList()));
     }
   }
 
@@ -135,13 +132,12 @@ final class ConnectionsIT {
         var theirs = client.connect()) {
       Contexts.runner(redis.port())
           .withBean(ClientResources.class, () -> slow)
-          .run(
-              context -> {
-                works(context);
-                redis.restart();
-                awaitPut(context);
-                assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
-              });
+          .run(context -> {
+            works(context);
+            redis.restart();
+            awaitPut(context);
+            assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
+          });
       assertThat(slow.eventExecutorGroup().isShuttingDown()).isFalse();
       assertThat(theirs.sync().ping()).isEqualTo("PONG");
     } finally {
@@ -160,17 +156,16 @@ final class ConnectionsIT {
           .withPropertyValues(
               "spring.data.redis.sentinel.master=" + SentinelGroup.NAME,
               "spring.data.redis.sentinel.nodes=" + group.addresses())
-          .run(
-              context -> {
-                works(context);
-                assertThat(group.primary().console().command("EXISTS", "posts:k")).isEqualTo(1L);
-                group.awaitSync();
-                RedisServerProcess hanging = group.primary();
-                hanging.pause();
-                RedisServerProcess next = group.awaitNewPrimary(hanging);
-                awaitPut(context);
-                assertThat(next.console().text("GET", "posts:k")).contains("back");
-              });
+          .run(context -> {
+            works(context);
+            assertThat(group.primary().console().command("EXISTS", "posts:k")).isEqualTo(1L);
+            group.awaitSync();
+            RedisServerProcess hanging = group.primary();
+            hanging.pause();
+            RedisServerProcess next = group.awaitNewPrimary(hanging);
+            awaitPut(context);
+            assertThat(next.console().text("GET", "posts:k")).contains("back");
+          });
     }
   }
 
@@ -183,17 +178,15 @@ final class ConnectionsIT {
               .collect(Collectors.joining(","));
       Contexts.runner()
           .withPropertyValues("spring.data.redis.cluster.nodes=" + nodes)
-          .run(
-              context -> {
-                works(context);
-                byte[] key = "posts:k".getBytes(StandardCharsets.UTF_8);
-                RedisServerProcess hanging = cluster.masterOf(key);
-                hanging.pause();
-                awaitPut(context);
-                hanging.kill();
-                assertThat(cluster.awaitMaster(key).console().text("GET", "posts:k"))
-                    .contains("back");
-              });
+          .run(context -> {
+            works(context);
+            byte[] key = "posts:k".getBytes(StandardCharsets.UTF_8);
+            RedisServerProcess hanging = cluster.masterOf(key);
+            hanging.pause();
+            awaitPut(context);
+            hanging.kill();
+            assertThat(cluster.awaitMaster(key).console().text("GET", "posts:k")).contains("back");
+          });
     }
   }
 
@@ -245,11 +238,10 @@ final class ConnectionsIT {
               () ->
                   new LettuceConnectionFactory(
                       new RedisStaticMasterReplicaConfiguration("127.0.0.1", redis.port())))
-          .run(
-              context ->
-                  assertThat(context.getStartupFailure())
-                      .hasStackTraceContaining("static list")
-                      .hasStackTraceContaining("dev.paddock.spi.StoreFactory"));
+          .run(context ->
+              assertThat(context.getStartupFailure())
+                  .hasStackTraceContaining("static list")
+                  .hasStackTraceContaining("dev.paddock.spi.StoreFactory"));
     }
   }
 
@@ -258,26 +250,24 @@ final class ConnectionsIT {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       redis.stop();
       Contexts.runner(redis.port())
-          .run(
-              context -> {
-                assertThat(context).hasNotFailed();
-                Paddock paddock = context.getBean(Paddock.class);
-                Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("posts"));
-                assertThat(paddock.state().connected()).isFalse();
-                assertThat(cache.<String>get("early", () -> "alone")).isEqualTo("alone");
-                assertThatThrownBy(() -> cache.put("k", "v")).isInstanceOf(StoreException.class);
-                LeaseLock lock = context.getBean(LeaseLock.class);
-                assertThatThrownBy(() -> lock.tryAcquire("job", LeaseOptions.defaults()))
-                    .isInstanceOf(StoreException.class);
-                redis.restart();
-                await()
-                    .atMost(Duration.ofSeconds(60))
-                    .until(
-                        () -> lock.inspect("job").handle((seen, failed) -> failed == null).join());
-                await().atMost(Duration.ofSeconds(60)).until(() -> paddock.state().connected());
-                works(context);
-                assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
-              });
+          .run(context -> {
+            assertThat(context).hasNotFailed();
+            Paddock paddock = context.getBean(Paddock.class);
+            Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("posts"));
+            assertThat(paddock.state().connected()).isFalse();
+            assertThat(cache.<String>get("early", () -> "alone")).isEqualTo("alone");
+            assertThatThrownBy(() -> cache.put("k", "v")).isInstanceOf(StoreException.class);
+            LeaseLock lock = context.getBean(LeaseLock.class);
+            assertThatThrownBy(() -> lock.tryAcquire("job", LeaseOptions.defaults()))
+                .isInstanceOf(StoreException.class);
+            redis.restart();
+            await()
+                .atMost(Duration.ofSeconds(60))
+                .until(() -> lock.inspect("job").handle((seen, failed) -> failed == null).join());
+            await().atMost(Duration.ofSeconds(60)).until(() -> paddock.state().connected());
+            works(context);
+            assertThat(redis.console().command("EXISTS", "posts:k")).isEqualTo(1L);
+          });
     }
   }
 
@@ -304,11 +294,10 @@ final class ConnectionsIT {
               "second",
               LettuceConnectionFactory.class,
               () -> new LettuceConnectionFactory("127.0.0.1", 1))
-          .run(
-              context ->
-                  assertThat(context.getStartupFailure())
-                      .hasStackTraceContaining("or several")
-                      .hasStackTraceContaining("@Primary"));
+          .run(context ->
+              assertThat(context.getStartupFailure())
+                  .hasStackTraceContaining("or several")
+                  .hasStackTraceContaining("@Primary"));
     }
   }
 
@@ -320,9 +309,8 @@ final class ConnectionsIT {
     }
     Contexts.runner(port)
         .withPropertyValues("paddock.connect-timeout=2s", "paddock.require-redis=true")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("dev.paddock.StoreException"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("dev.paddock.StoreException"));
   }
 }

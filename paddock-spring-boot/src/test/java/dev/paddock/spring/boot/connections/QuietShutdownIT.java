@@ -75,11 +75,10 @@ final class QuietShutdownIT implements NettyCustomizer {
   @Test
   void trackingConnection_slowToClose_closesBeforeTheClient(CapturedOutput log) {
     try (Instance app = start("paddock.caches.books.near-max-entries=10")) {
-      eventually(
-          () -> {
-            app.library.find("1", () -> "old");
-            return redis.console().text("INFO", "clients").contains("tracking_clients:1");
-          });
+      eventually(() -> {
+        app.library.find("1", () -> "old");
+        return redis.console().text("INFO", "clients").contains("tracking_clients:1");
+      });
       delayNextClose.set(true);
     }
     assertThat(delayNextClose).isFalse();

@@ -200,11 +200,9 @@ final class RepointedFactoryIT {
       assertThatThrownBy(() -> app.cache("books").clear()).isInstanceOf(StoreException.class);
       other.console().command("ACL", "SETUSER", "default", "+@all");
 
-      Instance.eventually(
-          () ->
-              south.library.find("1", () -> "cleared").equals("cleared")
-                  && ((Cache<?, ?>) app.cache("books").getNativeCache()).queuedInvalidations()
-                      == 0);
+      Instance.eventually(() ->
+          south.library.find("1", () -> "cleared").equals("cleared")
+              && ((Cache<?, ?>) app.cache("books").getNativeCache()).queuedInvalidations() == 0);
     }
   }
 

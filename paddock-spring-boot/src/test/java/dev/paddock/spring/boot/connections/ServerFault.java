@@ -42,12 +42,11 @@ enum ServerFault {
     void start(RedisServerProcess server) {
       super.start(server);
       var unused =
-          Library.later(
-              () -> {
-                try (var connection = server.connect()) {
-                  return connection.command("EVAL", "while true do end", "0");
-                }
-              });
+          Library.later(() -> {
+            try (var connection = server.connect()) {
+              return connection.command("EVAL", "while true do end", "0");
+            }
+          });
       eventually(() -> !answers(server));
     }
 

@@ -80,9 +80,8 @@ final class SpringAclIT {
         List.of(
             outbox,
             Instance.manager(factory -> new RedisCacheManager(new TemplateWriter(factory), shop)),
-            Instance.manager(
-                factory ->
-                    new HomeMade.Manager(name -> new HomeMade.InHash("shop:" + name, factory))));
+            Instance.manager(factory ->
+                new HomeMade.Manager(name -> new HomeMade.InHash("shop:" + name, factory))));
     try (RedisServerProcess server = RedisServerProcess.start()) {
       grant(server, "cache|tags|spring|outbox|leases");
       for (var front : fronts) {
@@ -275,11 +274,10 @@ final class SpringAclIT {
     String line =
         Files.readAllLines(PAGE).stream()
             .filter(row -> row.matches("\\| (common|" + features + ") .*"))
-            .map(
-                row ->
-                    row.replaceFirst(".*`(.+)` \\|", "$1")
-                        .replace("\\|", "|")
-                        .replace("PREFIX", "shop:"))
+            .map(row ->
+                row.replaceFirst(".*`(.+)` \\|", "$1")
+                    .replace("\\|", "|")
+                    .replace("PREFIX", "shop:"))
             .collect(Collectors.joining(" ", "ACL SETUSER app reset on >pw resetchannels ", ""));
     server.console().command((Object[]) line.split(" ", -1));
   }

@@ -96,11 +96,10 @@ final class TwoIoThreadsIT {
       other.library.find("1", () -> "Tides");
       other.awaitIdle();
       ping(app);
-      eventually(
-          () -> {
-            app.library.find("1", () -> "unused");
-            return redis.console().text("INFO", "clients").contains("tracking_clients:1");
-          });
+      eventually(() -> {
+        app.library.find("1", () -> "unused");
+        return redis.console().text("INFO", "clients").contains("tracking_clients:1");
+      });
 
       assertThat(afterReactiveReply(app, () -> ping(app))).isEqualTo("PONG");
     }

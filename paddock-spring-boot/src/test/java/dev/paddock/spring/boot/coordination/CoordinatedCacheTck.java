@@ -86,10 +86,9 @@ abstract class CoordinatedCacheTck {
     String id = newId();
     RuntimeException failure = new IllegalStateException("no database");
     HeldQuery failing =
-        new HeldQuery(
-            () -> {
-              throw failure;
-            });
+        new HeldQuery(() -> {
+          throw failure;
+        });
     var first = later(() -> shape.read(here.library, id, failing));
     failing.awaitRuns(1);
     var second = later(() -> shape.read(there.library, id, () -> "Tides"));

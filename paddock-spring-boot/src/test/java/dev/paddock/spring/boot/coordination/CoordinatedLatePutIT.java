@@ -31,17 +31,15 @@ final class CoordinatedLatePutIT {
   private Instance instance(int port) {
     return new Instance(
         port,
-        Instance.manager(
-            factory ->
-                new HomeMade.Manager(
-                    name ->
-                        new HomeMade.InMap(name, values) {
-                          @Override
-                          protected @Nullable Object lookup(Object key) {
-                            Object value = super.lookup(key);
-                            return value != null && lag.getAndDecrement() > 0 ? null : value;
-                          }
-                        })),
+        Instance.manager(factory ->
+            new HomeMade.Manager(name ->
+                new HomeMade.InMap(name, values) {
+                  @Override
+                  protected @Nullable Object lookup(Object key) {
+                    Object value = super.lookup(key);
+                    return value != null && lag.getAndDecrement() > 0 ? null : value;
+                  }
+                })),
         CoordinatedCacheTck.COORDINATE);
   }
 

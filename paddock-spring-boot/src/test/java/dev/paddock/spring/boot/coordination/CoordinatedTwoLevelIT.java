@@ -15,9 +15,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 final class CoordinatedTwoLevelIT extends CoordinatedCacheTck {
   @Override
   Consumer<AnnotationConfigApplicationContext> beans(int port) {
-    return Instance.manager(
-        factory ->
-            new HomeMade.Manager(
-                name -> new HomeMade.TwoLevel(new HomeMade.InHash(name, factory))));
+    return Instance.manager(factory ->
+        new HomeMade.Manager(name -> new HomeMade.TwoLevel(new HomeMade.InHash(name, factory))));
   }
 }

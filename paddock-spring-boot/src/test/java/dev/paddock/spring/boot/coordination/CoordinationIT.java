@@ -86,15 +86,14 @@ final class CoordinationIT {
   }
 
   private CacheManager onEachRead(Runnable action) {
-    return new HomeMade.Manager(
-        name ->
-            new HomeMade.InMap(name, values) {
-              @Override
-              protected Object lookup(Object key) {
-                action.run();
-                return super.lookup(key);
-              }
-            });
+    return new HomeMade.Manager(name ->
+        new HomeMade.InMap(name, values) {
+          @Override
+          protected Object lookup(Object key) {
+            action.run();
+            return super.lookup(key);
+          }
+        });
   }
 
   private Instance start(Consumer<AnnotationConfigApplicationContext> beans, String... properties) {
@@ -340,15 +339,14 @@ final class CoordinationIT {
   @Test
   void syncHit_callsTheCachesGetWithLoader_soThatItCanRefresh() {
     CacheManager refreshing =
-        new HomeMade.Manager(
-            name ->
-                new HomeMade.InMap(name, values) {
-                  @Override
-                  public <T> T get(Object key, Callable<T> loader) {
-                    evict(key);
-                    return super.get(key, loader);
-                  }
-                });
+        new HomeMade.Manager(name ->
+            new HomeMade.InMap(name, values) {
+              @Override
+              public <T> T get(Object key, Callable<T> loader) {
+                evict(key);
+                return super.get(key, loader);
+              }
+            });
     Library library = start(manager(factory -> refreshing), COORDINATE).library;
 
     assertThat(Stream.of("v1", "v2", "v3").map(version -> library.sync(id, () -> version)))
@@ -362,12 +360,11 @@ final class CoordinationIT {
     Library library = start(manager(factory -> counting), COORDINATE).library;
 
     // Retry, because on a slow machine a delayed lease request makes Paddock read a second time.
-    eventually(
-        () -> {
-          reads.set(0);
-          library.find(UUID.randomUUID().toString(), () -> "Tides");
-          return reads.get() == 1;
-        });
+    eventually(() -> {
+      reads.set(0);
+      library.find(UUID.randomUUID().toString(), () -> "Tides");
+      return reads.get() == 1;
+    });
   }
 
   static class Switchable extends HomeMade.Manager {
@@ -407,16 +404,15 @@ final class CoordinationIT {
     HeldQuery query = new HeldQuery(() -> null);
 
     var reader =
-        TRANSACTION.execute(
-            status -> {
-              here.library.find(id, () -> "Tides");
-              assertThat(values).isEmpty();
-              // A second call must not wait for the commit of its own transaction.
-              here.library.find(id, () -> "Tides");
-              var other = later(() -> there.library.unless(id, query));
-              query.awaitRuns(1);
-              return other;
-            });
+        TRANSACTION.execute(status -> {
+          here.library.find(id, () -> "Tides");
+          assertThat(values).isEmpty();
+          // A second call must not wait for the commit of its own transaction.
+          here.library.find(id, () -> "Tides");
+          var other = later(() -> there.library.unless(id, query));
+          query.awaitRuns(1);
+          return other;
+        });
     query.release();
 
     assertThat(reader.join()).isNull();
@@ -428,28 +424,25 @@ final class CoordinationIT {
   void transactionAwareCache_storesNothingAfterARollbackOrAnEviction() {
     Instance here = transactionAware();
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          here.library.find(id, () -> "rolled back");
-          status.setRollbackOnly();
-        });
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          assertThat(here.library.find(id, () -> "old")).isEqualTo("old");
-          later(
-                  () -> {
-                    here.library.evict(id);
-                    return true;
-                  })
-              .join();
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      here.library.find(id, () -> "rolled back");
+      status.setRollbackOnly();
+    });
+    TRANSACTION.executeWithoutResult(status -> {
+      assertThat(here.library.find(id, () -> "old")).isEqualTo("old");
+      later(
+              () -> {
+                here.library.evict(id);
+                return true;
+              })
+          .join();
+    });
     assertThat(values).isEmpty();
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          here.library.evict(id);
-          here.library.find(id, () -> "new");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      here.library.evict(id);
+      here.library.find(id, () -> "new");
+    });
     assertThat(values.values()).containsExactly("new");
   }
 
@@ -459,13 +452,12 @@ final class CoordinationIT {
     HeldQuery old = new HeldQuery(() -> "old");
 
     var load =
-        TRANSACTION.execute(
-            status -> {
-              here.library.evict(id);
-              var started = later(() -> here.library.find(id, old));
-              old.awaitRuns(1);
-              return started;
-            });
+        TRANSACTION.execute(status -> {
+          here.library.evict(id);
+          var started = later(() -> here.library.find(id, old));
+          old.awaitRuns(1);
+          return started;
+        });
     old.release();
 
     assertThat(load.join()).isEqualTo("old");
@@ -522,14 +514,13 @@ final class CoordinationIT {
   void cacheWhoseReadsFail_throwsItsOwnException_andCallersDoNotWaitForEachOther() {
     RuntimeException failure = new IllegalStateException("no store");
     CacheManager failing =
-        new HomeMade.Manager(
-            name ->
-                new HomeMade.InMap(name, values) {
-                  @Override
-                  public Cache.ValueWrapper get(Object key) {
-                    throw failure;
-                  }
-                });
+        new HomeMade.Manager(name ->
+            new HomeMade.InMap(name, values) {
+              @Override
+              public Cache.ValueWrapper get(Object key) {
+                throw failure;
+              }
+            });
     Instance strict = start(manager(factory -> failing), COORDINATE);
     Instance lenient =
         start(
@@ -582,12 +573,11 @@ final class CoordinationIT {
         assertThat(log.getAll()).containsOnlyOnce("caches with coordinate=true work without");
         own.resume();
 
-        eventually(
-            () -> {
-              String key = UUID.randomUUID().toString();
-              return "leased"
-                  .equals(instance.library.find(key, () -> hasLease(own, key) ? "leased" : ""));
-            });
+        eventually(() -> {
+          String key = UUID.randomUUID().toString();
+          return "leased"
+              .equals(instance.library.find(key, () -> hasLease(own, key) ? "leased" : ""));
+        });
       }
       own.kill();
       try (Instance instance =
@@ -601,11 +591,10 @@ final class CoordinationIT {
   void syncCall_afterAnotherCachesReadTimedOut_readsItsCacheOnceAndThrowsItsTimeout() {
     AtomicInteger reads = new AtomicInteger();
     CacheManager timingOut =
-        onEachRead(
-            () -> {
-              reads.incrementAndGet();
-              throw new QueryTimeoutException("no reply");
-            });
+        onEachRead(() -> {
+          reads.incrementAndGet();
+          throw new QueryTimeoutException("no reply");
+        });
     try (RedisServerProcess own = RedisServerProcess.start();
         Instance instance =
             new Instance(

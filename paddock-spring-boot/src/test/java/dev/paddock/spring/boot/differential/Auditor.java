@@ -43,13 +43,12 @@ record Auditor(History history, List<Node> nodes) {
 
   private boolean isRight(List<Call> looks) {
     return looks.stream()
-        .allMatch(
-            look ->
-                look.thrown == null
-                    && NoStaleAnswer.check(history, look).isEmpty()
-                    && NoLostValue.check(history, look).isEmpty()
-                    && OwnLoadInTransaction.check(history, look).isEmpty()
-                    && OutboxRules.check(history, look).isEmpty());
+        .allMatch(look ->
+            look.thrown == null
+                && NoStaleAnswer.check(history, look).isEmpty()
+                && NoLostValue.check(history, look).isEmpty()
+                && OwnLoadInTransaction.check(history, look).isEmpty()
+                && OutboxRules.check(history, look).isEmpty());
   }
 
   private List<Call> look(Step.Audit step) {

@@ -157,9 +157,8 @@ record Beans(
                 .caches()
                 .filter(cache -> application.refreshes())
                 .map(cache -> "paddock.caches." + cache)
-                .flatMap(
-                    cache ->
-                        Stream.of(cache + ".time-to-live=1h", cache + ".early-refresh-at=1e-9")))
+                .flatMap(cache ->
+                    Stream.of(cache + ".time-to-live=1h", cache + ".early-refresh-at=1e-9")))
         .and(
             application.confirmLoads() == ConfirmLoads.AUTO
                 ? List.of()

@@ -126,18 +126,18 @@ final class Comparison {
 
   private String report(List<String> violations) {
     return """
-        %s:
-          %s
-        Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*saved*' \
-        -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.file=%s
-        %s
-        Schedule:
-        %s
-        History with Paddock:
-        %s
-        History without Paddock:
-        %s
-        """
+    %s:
+      %s
+    Replay: mvn -pl paddock-spring-boot -am test -Dtest='SchedulesIT#*saved*' \
+    -DexcludedGroups= -Dsurefire.failIfNoSpecifiedTests=false -Dpaddock.schedule.file=%s
+    %s
+    Schedule:
+    %s
+    History with Paddock:
+    %s
+    History without Paddock:
+    %s
+    """
         .formatted(
             file.toAbsolutePath(),
             String.join("\n  ", violations),

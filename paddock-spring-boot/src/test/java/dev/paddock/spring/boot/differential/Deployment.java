@@ -116,10 +116,9 @@ final class Deployment implements AutoCloseable {
           .text("EVAL", RECORDS, 0, Tenants.ALL.size())
           .lines()
           .map(line -> line.split(" ", -1))
-          .map(
-              words ->
-                  new History.LeaseRecord(
-                      words[0], Long.parseLong(words[1]), Integer.parseInt(words[2])))
+          .map(words ->
+              new History.LeaseRecord(
+                  words[0], Long.parseLong(words[1]), Integer.parseInt(words[2])))
           .toList();
     }
   }

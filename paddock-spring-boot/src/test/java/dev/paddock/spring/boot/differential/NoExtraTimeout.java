@@ -38,13 +38,12 @@ final class NoExtraTimeout {
           .max(Comparator.naturalOrder())
           .filter(longest -> call.took.compareTo(longest.plus(margin)) > 0)
           .filter(longest -> !mayWaitAtGate(adopted, call))
-          .ifPresent(
-              longest ->
-                  suspects.put(
-                      call.name,
-                      "extra timeout: %s took %d ms instead of %d ms, with a timeout of %d ms"
-                          .formatted(
-                              call, call.took.toMillis(), longest.toMillis(), timeout.toMillis())));
+          .ifPresent(longest ->
+              suspects.put(
+                  call.name,
+                  "extra timeout: %s took %d ms instead of %d ms, with a timeout of %d ms"
+                      .formatted(
+                          call, call.took.toMillis(), longest.toMillis(), timeout.toMillis())));
     }
     return suspects;
   }

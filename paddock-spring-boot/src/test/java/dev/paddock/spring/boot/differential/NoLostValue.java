@@ -42,12 +42,11 @@ final class NoLostValue implements Invariant {
         .filter(store -> order.visible(store, read) && !mayBeRemoved(history, store, read))
         .filter(store -> !OutboxRules.mayRemove(history, store, read))
         .findFirst()
-        .map(
-            store ->
-                (store.is(Kind.PUT) ? "lost put: " : "unstored load: ")
-                    + read
-                    + " missed the value of "
-                    + store);
+        .map(store ->
+            (store.is(Kind.PUT) ? "lost put: " : "unstored load: ")
+                + read
+                + " missed the value of "
+                + store);
   }
 
   private static boolean mayBeRemoved(History history, Call store, Call read) {
@@ -56,10 +55,9 @@ final class NoLostValue implements Invariant {
         .touching(read.action)
         .filter(other -> other.start < read.end && !other.equals(read) && !other.equals(store))
         .filter(other -> mayRemove(history, other) && !(other.isUndone() && order.deferred(other)))
-        .anyMatch(
-            other ->
-                (!order.precedes(other, store) && !isOwnEviction(history, other, store))
-                    || mayRemoveAtEnd(history, other, store, read));
+        .anyMatch(other ->
+            (!order.precedes(other, store) && !isOwnEviction(history, other, store))
+                || mayRemoveAtEnd(history, other, store, read));
   }
 
   /**

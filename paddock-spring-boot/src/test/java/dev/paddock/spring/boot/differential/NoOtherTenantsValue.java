@@ -11,12 +11,11 @@ final class NoOtherTenantsValue implements Invariant {
   @Override
   public Stream<String> violations(History history) {
     return history.calls.stream()
-        .flatMap(
-            call ->
-                history
-                    .touchingInAnyTenant(call.action)
-                    .filter(origin -> origin.action.tenant() != call.action.tenant())
-                    .filter(origin -> origin.value().equals(call.answer))
-                    .map(origin -> "another tenant's value: " + call + " got that of " + origin));
+        .flatMap(call ->
+            history
+                .touchingInAnyTenant(call.action)
+                .filter(origin -> origin.action.tenant() != call.action.tenant())
+                .filter(origin -> origin.value().equals(call.answer))
+                .map(origin -> "another tenant's value: " + call + " got that of " + origin));
   }
 }

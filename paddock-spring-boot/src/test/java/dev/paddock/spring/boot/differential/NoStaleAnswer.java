@@ -93,8 +93,7 @@ final class NoStaleAnswer implements Invariant {
         && history
             .touching(load.action)
             .filter(call -> call.is(Kind.DELETE))
-            .anyMatch(
-                delete ->
-                    write.start < delete.end && delete.start < new Ordering(history).issued(load));
+            .anyMatch(delete ->
+                write.start < delete.end && delete.start < new Ordering(history).issued(load));
   }
 }

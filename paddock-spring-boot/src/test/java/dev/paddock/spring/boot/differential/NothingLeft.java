@@ -77,10 +77,8 @@ final class NothingLeft implements Invariant {
   private static boolean followsDelete(History history, LeaseRecord left) {
     return !history.application.healthy()
         || callsOfCache(history, left)
-            .anyMatch(
-                call ->
-                    call.is(Kind.DELETE)
-                        || (call.action.isWrite() && !history.modes.wasOnFor(call)));
+            .anyMatch(call ->
+                call.is(Kind.DELETE) || (call.action.isWrite() && !history.modes.wasOnFor(call)));
   }
 
   /**

@@ -107,10 +107,8 @@ final class Ordering {
     long latest = application.backgroundWrites() ? NEVER : issued(call);
     return !sawError(call)
         && history.outages.stream()
-            .noneMatch(
-                outage ->
-                    outage.overlaps(call.start, latest)
-                        && outage.fault().canFail(call.action.kind()));
+            .noneMatch(outage ->
+                outage.overlaps(call.start, latest) && outage.fault().canFail(call.action.kind()));
   }
 
   /** Whether the instance's error handler received an error during the call. */
@@ -121,11 +119,10 @@ final class Ordering {
           || history.outages.stream().anyMatch(outage -> outage.start() < call.end);
     }
     return history.errors.stream()
-        .anyMatch(
-            error ->
-                error.instance() == call.action.instance()
-                    && call.start < error.time()
-                    && error.time() < issued(call));
+        .anyMatch(error ->
+            error.instance() == call.action.instance()
+                && call.start < error.time()
+                && error.time() < issued(call));
   }
 
   /** Whether the first write cannot reach Redis after the second. */
@@ -155,9 +152,8 @@ final class Ordering {
         && issued(write) < observer.start
         && (!application.backgroundWrites() || observer.is(Kind.AUDIT))
         && history.outages.stream()
-            .noneMatch(
-                outage ->
-                    outage.fault().losesWrites() && outage.overlaps(write.start, observer.end));
+            .noneMatch(outage ->
+                outage.fault().losesWrites() && outage.overlaps(write.start, observer.end));
   }
 
   private boolean failedWithoutRedis(Call call) {

@@ -27,23 +27,18 @@ final class OutboxRules implements Invariant {
     }
     return history
         .originOf(audit)
-        .flatMap(
-            origin ->
-                history
-                    .touching(audit.action)
-                    .filter(write -> write.action.isWrite() && write.inTransaction())
-                    .filter(
-                        write ->
-                            write.isUndone()
-                                ? origin.version == write.version
-                                : origin.version < write.version
-                                    && !mayStoreLate(history, origin, write))
-                    .findFirst())
-        .map(
-            write ->
-                "%s value: %s found '%s' after %s"
-                    .formatted(
-                        write.isUndone() ? "uncommitted" : "old", audit, audit.answer, write));
+        .flatMap(origin ->
+            history
+                .touching(audit.action)
+                .filter(write -> write.action.isWrite() && write.inTransaction())
+                .filter(write ->
+                    write.isUndone()
+                        ? origin.version == write.version
+                        : origin.version < write.version && !mayStoreLate(history, origin, write))
+                .findFirst())
+        .map(write ->
+            "%s value: %s found '%s' after %s"
+                .formatted(write.isUndone() ? "uncommitted" : "old", audit, audit.answer, write));
   }
 
   /** Whether an unprotected load may store after the outbox's eviction, which cannot revoke it. */

@@ -90,14 +90,13 @@ final class Receipts {
         && mayShowDelete(load)
         && before(load, order.issued(load))
             .filter(other -> !other.equals(load))
-            .anyMatch(
-                other ->
-                    other.action.changesRows()
-                        ? !NoLostValue.isOver(history, other, load.start)
-                            && !(other.sharesTransactionWith(load) && other.end < load.start)
-                        : other.loaded()
-                            && load.start < other.loadStart
-                            && other.loadEnd < order.issued(load));
+            .anyMatch(other ->
+                other.action.changesRows()
+                    ? !NoLostValue.isOver(history, other, load.start)
+                        && !(other.sharesTransactionWith(load) && other.end < load.start)
+                    : other.loaded()
+                        && load.start < other.loadStart
+                        && other.loadEnd < order.issued(load));
   }
 
   /**
@@ -108,10 +107,9 @@ final class Receipts {
     if (call.is(Kind.CLEAR) && history.modes.wasOnFor(call)) {
       return history.calls.stream()
           .filter(read -> read.is(Kind.READ) && call.action.touches(read.action))
-          .anyMatch(
-              read ->
-                  call.start < read.end
-                      && (application.backgroundWrites() || read.start < order.issued(call)));
+          .anyMatch(read ->
+              call.start < read.end
+                  && (application.backgroundWrites() || read.start < order.issued(call)));
     }
     return call.is(Kind.DELETE) || (call.action.isWrite() && !history.modes.wasOnFor(call));
   }

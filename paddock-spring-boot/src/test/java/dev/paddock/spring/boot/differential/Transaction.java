@@ -73,14 +73,13 @@ final class Transaction {
   /** Runs the transaction as the tenant, including the commit, which sends the deferred writes. */
   private void play(Node node, int tenant) {
     var method =
-        new FutureTask<@Nullable String>(
-            () ->
-                Tenants.as(
-                    tenant,
-                    () -> {
-                      node.transactions.run(this::body);
-                      return null;
-                    }));
+        new FutureTask<@Nullable String>(() ->
+            Tenants.as(
+                tenant,
+                () -> {
+                  node.transactions.run(this::body);
+                  return null;
+                }));
     method.run();
     // The end of a transaction may evict or revoke in the background. Wait for that here, because a
     // later call on another instance would not.

@@ -61,19 +61,18 @@ final class ProductionChecklistIT {
           .withPropertyValues(Instance.ADOPTED, "spring.cache.redis.time-to-live=1s")
           .withPropertyValues(propertiesUnder("operations/rollout.md", "## Production checklist"))
           .withPropertyValues(propertiesUnder("guides/waiting.md", "## Limit the wait"))
-          .run(
-              context -> {
-                assertThat(context.getBean(JdbcTemplate.class).getQueryTimeout()).isEqualTo(3);
-                assertThat(context.getBean(HikariDataSource.class).getConnectionTimeout())
-                    .isEqualTo(3000);
-                Posts posts = context.getBean(Posts.class);
-                var settings = context.getBean(PaddockProperties.class).getCaches().get("posts");
-                assertThat(settings.getMaxWait()).hasSeconds(1);
-                assertPopularKeyIsRefreshed(posts);
-                assertEvictionStopsALoad(posts);
-                assertWaitersReachTheFallback(posts);
-                assertHungRedisTimesOut(posts, redis);
-              });
+          .run(context -> {
+            assertThat(context.getBean(JdbcTemplate.class).getQueryTimeout()).isEqualTo(3);
+            assertThat(context.getBean(HikariDataSource.class).getConnectionTimeout())
+                .isEqualTo(3000);
+            Posts posts = context.getBean(Posts.class);
+            var settings = context.getBean(PaddockProperties.class).getCaches().get("posts");
+            assertThat(settings.getMaxWait()).hasSeconds(1);
+            assertPopularKeyIsRefreshed(posts);
+            assertEvictionStopsALoad(posts);
+            assertWaitersReachTheFallback(posts);
+            assertHungRedisTimesOut(posts, redis);
+          });
     }
   }
 

@@ -126,16 +126,15 @@ final class DeepNestingIT {
         // Skip direct calls: Paddock passes them on to a coordinated cache, and sees no load.
         readers.remove("by hand");
       }
-      readers.forEach(
-          (name, reader) -> {
-            // Plain Spring has no cache-aside, so use an annotated method, which needs more stack.
-            Reader control = controls.getOrDefault(name, plain.library::find);
-            // Warm up, because the JVM's first reflective calls of a method have a different depth.
-            framesOfADeepCall(control);
-            assertThat(framesOfADeepCall(reader))
-                .as(name)
-                .isLessThanOrEqualTo(framesOfADeepCall(control) + 8);
-          });
+      readers.forEach((name, reader) -> {
+        // Plain Spring has no cache-aside, so use an annotated method, which needs more stack.
+        Reader control = controls.getOrDefault(name, plain.library::find);
+        // Warm up, because the JVM's first reflective calls of a method have a different depth.
+        framesOfADeepCall(control);
+        assertThat(framesOfADeepCall(reader))
+            .as(name)
+            .isLessThanOrEqualTo(framesOfADeepCall(control) + 8);
+      });
     }
   }
 
@@ -172,19 +171,16 @@ final class DeepNestingIT {
   void deeplyNestedCall_isCached_exceptResultsExcludedByUnless(CacheKind kind) {
     try (Instance app = start(kind)) {
       readers(app, kind)
-          .forEach(
-              (name, reader) -> {
-                assertThat(deep(reader, () -> reader.apply(name, () -> "Tides")))
-                    .isEqualTo("Tides");
-                eventually(
-                    () ->
-                        name.equals("aside")
-                            ? Templates.plain(app).hasKey(name)
-                            : app.cache("books").get(name) != null);
-                assertThat(deep(reader, () -> reader.apply(name, () -> "uncached")))
-                    .as(name)
-                    .isEqualTo("Tides");
-              });
+          .forEach((name, reader) -> {
+            assertThat(deep(reader, () -> reader.apply(name, () -> "Tides"))).isEqualTo("Tides");
+            eventually(() ->
+                name.equals("aside")
+                    ? Templates.plain(app).hasKey(name)
+                    : app.cache("books").get(name) != null);
+            assertThat(deep(reader, () -> reader.apply(name, () -> "uncached")))
+                .as(name)
+                .isEqualTo("Tides");
+          });
 
       deep(app.library::find, () -> app.library.unless("1", () -> "draft"));
       assertThat(app.library.unless("1", () -> "final")).isEqualTo("final");
@@ -211,14 +207,12 @@ final class DeepNestingIT {
   void deeplyNestedCall_forAnOuterLoadsKey_letsTheOuterLoadStoreTheValue(CacheKind kind) {
     try (Instance app = start(kind)) {
       readers(app, kind)
-          .forEach(
-              (name, reader) -> {
-                Query outer =
-                    () -> "outer " + deep(reader, () -> reader.apply(name, () -> "inner"));
-                assertThat(reader.apply(name, outer)).isEqualTo("outer inner");
-                app.awaitIdle();
-                assertThat(reader.apply(name, () -> "uncached")).as(name).isEqualTo("outer inner");
-              });
+          .forEach((name, reader) -> {
+            Query outer = () -> "outer " + deep(reader, () -> reader.apply(name, () -> "inner"));
+            assertThat(reader.apply(name, outer)).isEqualTo("outer inner");
+            app.awaitIdle();
+            assertThat(reader.apply(name, () -> "uncached")).as(name).isEqualTo("outer inner");
+          });
     }
   }
 
@@ -228,12 +222,11 @@ final class DeepNestingIT {
     try (Instance app = start(kind)) {
       Query rolledBack =
           () ->
-              TRANSACTION.execute(
-                  status -> {
-                    status.setRollbackOnly();
-                    app.library.evict("1");
-                    return app.library.find("1", () -> "uncommitted");
-                  });
+              TRANSACTION.execute(status -> {
+                status.setRollbackOnly();
+                app.library.evict("1");
+                return app.library.find("1", () -> "uncommitted");
+              });
 
       assertThat(deep(app.library::find, rolledBack)).isEqualTo("uncommitted");
 
@@ -248,12 +241,11 @@ final class DeepNestingIT {
       var aside = Templates.aside(app, Templates.plain(app));
       Query rolledBack =
           () ->
-              TRANSACTION.execute(
-                  status -> {
-                    status.setRollbackOnly();
-                    aside.delete("1");
-                    return aside.get("1", () -> "uncommitted");
-                  });
+              TRANSACTION.execute(status -> {
+                status.setRollbackOnly();
+                aside.delete("1");
+                return aside.get("1", () -> "uncommitted");
+              });
 
       assertThat(deep(app.library::find, rolledBack)).isEqualTo("uncommitted");
 

@@ -96,11 +96,10 @@ final class EarlyEndingsIT {
     static Call blocking(Supplier<String> method) {
       CompletableFuture<Thread> thread = new CompletableFuture<>();
       CompletableFuture<String> result =
-          later(
-              () -> {
-                thread.complete(Thread.currentThread());
-                return method.get();
-              });
+          later(() -> {
+            thread.complete(Thread.currentThread());
+            return method.get();
+          });
       return new Call(result, thread.join()::interrupt);
     }
   }
@@ -179,12 +178,11 @@ final class EarlyEndingsIT {
   private Instance start(CacheKind kind, boolean limited) {
     PaddockCustomizer listener =
         builder ->
-            builder.listener(
-                event -> {
-                  if (event instanceof CacheEvent.StoreFailed) {
-                    storeFailures.add(event);
-                  }
-                });
+            builder.listener(event -> {
+              if (event instanceof CacheEvent.StoreFailed) {
+                storeFailures.add(event);
+              }
+            });
     Instance app =
         kind.start(
             redis.port(),
@@ -262,22 +260,19 @@ final class EarlyEndingsIT {
         step.run();
       }
       queryMayEnd.release();
-      eventually(
-          () ->
-              subject.result.isDone()
-                  && bystanders.stream().allMatch(call -> call.result.isDone()));
+      eventually(() ->
+          subject.result.isDone() && bystanders.stream().allMatch(call -> call.result.isDone()));
     }
 
     void check(boolean limited) {
       assertThat(bystanders).extracting(call -> call.result.join()).isSubsetOf("old", row);
       fleet.forEach(Instance::awaitIdle);
       awaitNone(() -> heldInRedis(redis).stream().filter(key -> !key.startsWith("pdk:limit:")));
-      awaitNone(
-          () ->
-              fleet.stream()
-                  .flatMap(app -> ProtectionContext.engines(app.context.getBeanFactory()).stream())
-                  .flatMap(engine -> engine.loadLimits().stream())
-                  .filter(limit -> limit.running() + limit.queued() > 0));
+      awaitNone(() ->
+          fleet.stream()
+              .flatMap(app -> ProtectionContext.engines(app.context.getBeanFactory()).stream())
+              .flatMap(engine -> engine.loadLimits().stream())
+              .filter(limit -> limit.running() + limit.queued() > 0));
       assertThat(call(fleet.get(0), () -> row).result.join()).as("a later call").isEqualTo(row);
       assertThat(storeFailures).isEmpty();
       if (shape.isCached() ? limited : shape == Shape.LEASED) {

@@ -58,14 +58,13 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     for (boolean commits : List.of(true, false)) {
       FleetKey key = cachedKey(front);
 
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            key.here().remove(Removal.EVICT);
-            cacheOldRow(key);
-            if (!commits) {
-              status.setRollbackOnly();
-            }
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        key.here().remove(Removal.EVICT);
+        cacheOldRow(key);
+        if (!commits) {
+          status.setRollbackOnly();
+        }
+      });
 
       assertThat(key.cached()).isEqualTo(commits ? "missed" : "old");
     }
@@ -78,11 +77,10 @@ final class EvictionsAtCommitIT extends FleetScenarios {
         List.<Consumer<Access>>of(own -> own.put("new"), own -> own.read(() -> "new"))) {
       FleetKey key = cachedKey(front);
 
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            key.here().remove(removal);
-            store.accept(key.here());
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        key.here().remove(removal);
+        store.accept(key.here());
+      });
 
       assertThat(key.cached()).isEqualTo("new");
     }
@@ -93,13 +91,12 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   void keyThatTheTransactionEvictsAgainAfterStoringIt_isEvicted(Front front) {
     FleetKey key = fleets.newKey(front);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().remove(Removal.EVICT);
-          key.here().put("draft");
-          key.here().remove(Removal.EVICT);
-          cacheOldRow(key);
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().remove(Removal.EVICT);
+      key.here().put("draft");
+      key.here().remove(Removal.EVICT);
+      cacheOldRow(key);
+    });
 
     assertThat(key.cached()).isEqualTo("missed");
   }
@@ -109,21 +106,19 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   void oldRowThatReplacesTheTransactionsOwnLoad_isEvicted(Front front) {
     FleetKey key = cachedKey(front);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().remove(Removal.EVICT);
-          AtomicReference<Held> later = new AtomicReference<>();
-          key.here()
-              .read(
-                  () -> {
-                    later.set(load(key.there(), "old"));
-                    return "new";
-                  });
-          assertThat(later.get().end()).isEqualTo("old");
-          key.awaitIdle();
-          assertThat(Templates.plain(key.here().app()).opsForValue().get("books::" + key.id()))
-              .contains("old");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().remove(Removal.EVICT);
+      AtomicReference<Held> later = new AtomicReference<>();
+      key.here()
+          .read(() -> {
+            later.set(load(key.there(), "old"));
+            return "new";
+          });
+      assertThat(later.get().end()).isEqualTo("old");
+      key.awaitIdle();
+      assertThat(Templates.plain(key.here().app()).opsForValue().get("books::" + key.id()))
+          .contains("old");
+    });
 
     assertThat(key.cached()).isEqualTo("missed");
   }
@@ -135,11 +130,10 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     var nested = new TransactionTemplate(requireNonNull(TRANSACTION.getTransactionManager()));
     nested.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().remove(Removal.EVICT);
-          nested.executeWithoutResult(inner -> key.here().put("new"));
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().remove(Removal.EVICT);
+      nested.executeWithoutResult(inner -> key.here().put("new"));
+    });
 
     assertThat(key.cached()).isEqualTo("new");
   }
@@ -148,12 +142,11 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   void cacheThatWorkersRefillAfterAClear_staysFilled() {
     FleetKey key = cachedKey(Front.LETTUCE);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().remove(Removal.CLEAR);
-          onAnotherThread(() -> key.here().put("new"));
-          key.awaitIdle();
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().remove(Removal.CLEAR);
+      onAnotherThread(() -> key.here().put("new"));
+      key.awaitIdle();
+    });
 
     assertThat(key.cached()).isEqualTo("new");
   }
@@ -166,11 +159,10 @@ final class EvictionsAtCommitIT extends FleetScenarios {
       var values = Templates.plain(key.here().app()).opsForValue();
       List<String> others = List.of(key.id() + "a", key.id() + "b");
 
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            others.forEach(key.here().app().cache("books")::evict);
-            key.awaitIdle();
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        others.forEach(key.here().app().cache("books")::evict);
+        key.awaitIdle();
+      });
       values.set("books::" + others.get(0), "new");
       key.awaitIdle();
 
@@ -210,15 +202,14 @@ final class EvictionsAtCommitIT extends FleetScenarios {
         IntStream.range(0, 201).mapToObj(i -> i < 200 ? "pages:" + i + ":en" : "books::1").toList();
 
     // Repeat the delete, because an instance sends no mark within a second of another test's.
-    Instance.eventually(
-        () -> {
-          Templates.plain(app).delete(keys);
-          return fleets
-              .redis()
-              .console()
-              .command("EXISTS", "pdk:adopted:{}:books::pdk:cleared")
-              .equals(1L);
-        });
+    Instance.eventually(() -> {
+      Templates.plain(app).delete(keys);
+      return fleets
+          .redis()
+          .console()
+          .command("EXISTS", "pdk:adopted:{}:books::pdk:cleared")
+          .equals(1L);
+    });
   }
 
   @ParameterizedTest
@@ -227,14 +218,13 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     Instance app = cachedKey(Front.LETTUCE).here().app();
     List<String> names = IntStream.range(0, 500).mapToObj(i -> "books::many" + i).toList();
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          for (int from = 0; from < names.size(); from += keysPerCommand) {
-            Templates.plain(app).delete(names.subList(from, from + keysPerCommand));
-          }
-          app.awaitIdle();
-          fleets.redis().console().command("FLUSHALL");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      for (int from = 0; from < names.size(); from += keysPerCommand) {
+        Templates.plain(app).delete(names.subList(from, from + keysPerCommand));
+      }
+      app.awaitIdle();
+      fleets.redis().console().command("FLUSHALL");
+    });
     app.awaitIdle();
 
     // A key has two leases.
@@ -246,17 +236,16 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   @MethodSource("removals")
   void putAfterTheCommit_stays(Front front, Removal removal) {
     FleetKey key = cachedKey(front);
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCommit() {
-                  key.here().put("from a callback");
-                }
-              });
-          key.here().remove(removal);
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+              key.here().put("from a callback");
+            }
+          });
+      key.here().remove(removal);
+    });
     assertThat(key.cached()).isEqualTo("from a callback");
 
     TRANSACTION.executeWithoutResult(status -> key.here().remove(removal));
@@ -271,11 +260,10 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     Runnable remove = removal == Removal.EVICT ? key.here().eviction() : key.here().clear();
 
     key.here()
-        .read(
-            () -> {
-              TRANSACTION.executeWithoutResult(status -> remove.run());
-              return "new";
-            });
+        .read(() -> {
+          TRANSACTION.executeWithoutResult(status -> remove.run());
+          return "new";
+        });
 
     assertThat(key.cached()).isEqualTo("new");
   }
@@ -287,14 +275,13 @@ final class EvictionsAtCommitIT extends FleetScenarios {
       boolean puts, String cached) {
     FleetKey key = cachedKey(Front.TRANSACTION_AWARE);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          if (puts) {
-            key.here().put("new");
-          }
-          key.here().app().cache("books").evictIfPresent(key.id());
-          cacheOldRow(key);
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      if (puts) {
+        key.here().put("new");
+      }
+      key.here().app().cache("books").evictIfPresent(key.id());
+      cacheOldRow(key);
+    });
 
     assertThat(key.cached()).isEqualTo(cached);
   }
@@ -303,11 +290,10 @@ final class EvictionsAtCommitIT extends FleetScenarios {
   void templateWithTransactionSupport_keepsAPutThatFollowsItsDelete() {
     FleetKey key = cachedKey(Front.TRANSACTIONAL_ASIDE);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().remove(Removal.EVICT);
-          key.here().put("new");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().remove(Removal.EVICT);
+      key.here().put("new");
+    });
 
     assertThat(key.cached()).isEqualTo("new");
   }
@@ -320,14 +306,13 @@ final class EvictionsAtCommitIT extends FleetScenarios {
     List<String> names = keys.stream().map(key -> "books::" + key.id()).toList();
     Instance app = keys.get(0).here().app();
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          keys.forEach(key -> key.here().eviction().run());
-          app.awaitIdle();
-          onAnotherThread(
-              () -> names.forEach(name -> Templates.plain(app).opsForValue().set(name, "old")));
-          fleets.redis().console().command("CONFIG", "RESETSTAT");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      keys.forEach(key -> key.here().eviction().run());
+      app.awaitIdle();
+      onAnotherThread(
+          () -> names.forEach(name -> Templates.plain(app).opsForValue().set(name, "old")));
+      fleets.redis().console().command("CONFIG", "RESETSTAT");
+    });
     app.awaitIdle();
 
     if (!front.usesCluster()) {

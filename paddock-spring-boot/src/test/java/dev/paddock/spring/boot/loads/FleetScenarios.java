@@ -108,13 +108,12 @@ abstract class FleetScenarios {
     return start(
         row,
         query ->
-            TRANSACTION.execute(
-                status -> {
-                  if (!commits) {
-                    status.setRollbackOnly();
-                  }
-                  return access.read(query);
-                }));
+            TRANSACTION.execute(status -> {
+              if (!commits) {
+                status.setRollbackOnly();
+              }
+              return access.read(query);
+            }));
   }
 
   /** Starts a call, and returns once its method is running or it has returned a cached value. */

@@ -152,10 +152,9 @@ final class Fleets implements AutoCloseable {
      */
     void awaitValue() {
       // Check on another thread, because a transaction on this thread would queue the command.
-      Instance.eventually(
-          () ->
-              CompletableFuture.supplyAsync(() -> Templates.plain(here.app).hasKey("books::" + id))
-                  .join());
+      Instance.eventually(() ->
+          CompletableFuture.supplyAsync(() -> Templates.plain(here.app).hasKey("books::" + id))
+              .join());
     }
 
     /** Returns the cached value. On a miss, it caches and returns "missed". */
@@ -221,10 +220,8 @@ final class Fleets implements AutoCloseable {
   private static Consumer<AnnotationConfigApplicationContext> manager(Front front) {
     return switch (front) {
       case LOCKING, ALWAYS_LOCKING ->
-          Instance.manager(
-              factory ->
-                  RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory))
-                      .build());
+          Instance.manager(factory ->
+              RedisCacheManager.builder(RedisCacheWriter.lockingRedisCacheWriter(factory)).build());
       case TRANSACTION_AWARE ->
           Instance.manager(
               factory -> RedisCacheManager.builder(factory).transactionAware().build());

@@ -72,11 +72,10 @@ final class InterruptedLoadsIT {
   void syncMethodThatFailsByInterrupt_inACoordinatedCache_keepsAnotherInstancesPut() {
     FleetKey key = FLEETS.newKey(Front.ALWAYS_COORDINATED);
     HeldQuery query =
-        new HeldQuery(
-            () -> {
-              Thread.currentThread().interrupt();
-              throw new IllegalStateException("interrupted");
-            });
+        new HeldQuery(() -> {
+          Thread.currentThread().interrupt();
+          throw new IllegalStateException("interrupted");
+        });
     var call = Library.later(() -> key.here().app().library.sync(key.id(), query));
     query.awaitRuns(1);
     key.there().app().cache("books").put(key.id(), "new");
@@ -93,16 +92,15 @@ final class InterruptedLoadsIT {
       FleetKey key = FLEETS.newKey(front);
       HeldQuery query = new HeldQuery(() -> interruptAndReturn("old"));
       CompletableFuture<Boolean> keptFlag =
-          Library.later(
-              () -> {
-                try {
-                  read.accept(key, query);
-                } catch (DataAccessException e) {
-                  // The application's own put fails on an interrupted thread without Paddock too.
-                  assertThat(front).isNotIn(Front.LETTUCE, Front.JEDIS, Front.SYNC, Front.ASIDE);
-                }
-                return Thread.interrupted();
-              });
+          Library.later(() -> {
+            try {
+              read.accept(key, query);
+            } catch (DataAccessException e) {
+              // The application's own put fails on an interrupted thread without Paddock too.
+              assertThat(front).isNotIn(Front.LETTUCE, Front.JEDIS, Front.SYNC, Front.ASIDE);
+            }
+            return Thread.interrupted();
+          });
       query.awaitRuns(1);
       key.there().eviction().run();
       key.there().app().awaitIdle();
@@ -145,13 +143,12 @@ final class InterruptedLoadsIT {
     List<CacheEvent> events = new CopyOnWriteArrayList<>();
     PaddockCustomizer listener =
         builder ->
-            builder.listener(
-                event -> {
-                  events.add(event);
-                  if (event instanceof CacheEvent.Miss) {
-                    onMiss.get().run();
-                  }
-                });
+            builder.listener(event -> {
+              events.add(event);
+              if (event instanceof CacheEvent.Miss) {
+                onMiss.get().run();
+              }
+            });
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app =
             CacheKind.LETTUCE.start(
@@ -162,11 +159,10 @@ final class InterruptedLoadsIT {
       app.awaitIdle();
       @SuppressWarnings("unchecked") // Spring's connections use byte arrays.
       var shared = (RedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
-      onMiss.set(
-          () -> {
-            var unused = shared.blpop(0, "gate".getBytes(StandardCharsets.UTF_8));
-            Thread.currentThread().interrupt();
-          });
+      onMiss.set(() -> {
+        var unused = shared.blpop(0, "gate".getBytes(StandardCharsets.UTF_8));
+        Thread.currentThread().interrupt();
+      });
 
       var call = Library.later(() -> app.library.sync("1", () -> "Tides"));
       eventually(call::isDone);
@@ -202,13 +198,11 @@ final class InterruptedLoadsIT {
             return "rolled back";
           };
       var call =
-          Library.later(
-              () ->
-                  Instance.TRANSACTION.execute(
-                      status -> {
-                        status.setRollbackOnly();
-                        return app.library.sync("1", query);
-                      }));
+          Library.later(() ->
+              Instance.TRANSACTION.execute(status -> {
+                status.setRollbackOnly();
+                return app.library.sync("1", query);
+              }));
       Thread thread = caller.join();
       eventually(() -> awaitsReply(thread));
 

@@ -241,14 +241,13 @@ final class LoadLimitIT {
   void transactionAwareManager_returnsThePermitBeforeTheCommit() {
     Instance app = start(Instance.ADOPTED);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          // If each load kept the only permit until its lease is given up (after 2 s without a
-          // commit), this loop would exceed the test's timeout.
-          for (int id = 0; id < 70; id++) {
-            app.library.find(String.valueOf(id), () -> "Tides");
-          }
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      // If each load kept the only permit until its lease is given up (after 2 s without a
+      // commit), this loop would exceed the test's timeout.
+      for (int id = 0; id < 70; id++) {
+        app.library.find(String.valueOf(id), () -> "Tides");
+      }
+    });
     assertThat(app.library.find("1", () -> "not cached")).isEqualTo("Tides");
   }
 

@@ -201,11 +201,10 @@ final class NestedResultsIT {
 
   private static Instance startWith(UnaryOperator<Cache> decorator) {
     Consumer<AnnotationConfigApplicationContext> manager =
-        Instance.manager(
-            factory -> {
-              CacheManager plain = RedisCacheManager.create(factory);
-              return new HomeMade.Manager(name -> decorator.apply(plain.getCache(name)));
-            });
+        Instance.manager(factory -> {
+          CacheManager plain = RedisCacheManager.create(factory);
+          return new HomeMade.Manager(name -> decorator.apply(plain.getCache(name)));
+        });
     return new Instance(redis.port(), manager.andThen(context -> context.register(Shelves.class)));
   }
 
@@ -250,14 +249,12 @@ final class NestedResultsIT {
     try (Instance app =
         new Instance(
             redis.port(),
-            Instance.manager(
-                factory -> {
-                  CacheManager aware =
-                      RedisCacheManager.builder(factory).transactionAware().build();
-                  return wrapped
-                      ? new HomeMade.Manager(name -> new CacheWrapper(aware.getCache(name)))
-                      : aware;
-                }))) {
+            Instance.manager(factory -> {
+              CacheManager aware = RedisCacheManager.builder(factory).transactionAware().build();
+              return wrapped
+                  ? new HomeMade.Manager(name -> new CacheWrapper(aware.getCache(name)))
+                  : aware;
+            }))) {
       Library library = app.library;
 
       assertThat(cachedAfterCommit(app, readThen(library, id -> {}))).isEqualTo("nested");
@@ -266,20 +263,18 @@ final class NestedResultsIT {
               cachedAfter(
                   app,
                   id ->
-                      TRANSACTION.executeWithoutResult(
-                          status -> {
-                            library.find(id, () -> "uncommitted");
-                            status.setRollbackOnly();
-                          })))
+                      TRANSACTION.executeWithoutResult(status -> {
+                        library.find(id, () -> "uncommitted");
+                        status.setRollbackOnly();
+                      })))
           .isNull();
 
       // Neither the nested nor the outer put may outlive another request's eviction.
       String id = UUID.randomUUID().toString();
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            library.find(id, () -> library.find(id, () -> "old"));
-            later(() -> app.cache("books").evictIfPresent(id)).join();
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        library.find(id, () -> library.find(id, () -> "old"));
+        later(() -> app.cache("books").evictIfPresent(id)).join();
+      });
       app.awaitIdle();
       assertThat(app.cache("books").get(id)).isNull();
     }
@@ -287,14 +282,13 @@ final class NestedResultsIT {
 
   private static @Nullable String cachedAfterCommit(Instance app, Consumer<String> body) {
     String id = UUID.randomUUID().toString();
-    TRANSACTION.executeWithoutResult(
-        status ->
-            app.library.unless(
-                id,
-                () -> {
-                  body.accept(id);
-                  return "draft";
-                }));
+    TRANSACTION.executeWithoutResult(status ->
+        app.library.unless(
+            id,
+            () -> {
+              body.accept(id);
+              return "draft";
+            }));
     app.awaitIdle();
     return app.cache("books").get(id, String.class);
   }
@@ -342,11 +336,10 @@ final class NestedResultsIT {
         };
     try (Instance app = new Instance(redis.port(), Instance.manager(manager), BLOCKING_PUTS)) {
       String id = UUID.randomUUID().toString();
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            app.library.find(id, () -> app.library.find(id, () -> "old"));
-            later(() -> app.cache("books").evictIfPresent(id)).join();
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        app.library.find(id, () -> app.library.find(id, () -> "old"));
+        later(() -> app.cache("books").evictIfPresent(id)).join();
+      });
       app.awaitIdle();
 
       assertThat(app.cache("books").get(id)).isNull();
@@ -388,11 +381,10 @@ final class NestedResultsIT {
         factory -> {
           Cache books = RedisCacheManager.create(factory).getCache("books");
           // If either of the two caches is known to write immediately, the writes keep their order.
-          return new HomeMade.Manager(
-              name ->
-                  name.equals("books")
-                      ? (booksWrapped ? new CacheWrapper(books) : books)
-                      : (booksWrapped ? local : new CacheWrapper(local)));
+          return new HomeMade.Manager(name ->
+              name.equals("books")
+                  ? (booksWrapped ? new CacheWrapper(books) : books)
+                  : (booksWrapped ? local : new CacheWrapper(local)));
         };
     try (Instance app =
         new Instance(

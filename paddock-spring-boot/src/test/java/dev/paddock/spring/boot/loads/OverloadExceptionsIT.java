@@ -49,12 +49,11 @@ final class OverloadExceptionsIT {
     try (Instance app =
         new Instance(
             REDIS.port(),
-            Instance.manager(
-                factory -> {
-                  SimpleCacheManager manager = new SimpleCacheManager();
-                  manager.setCaches(List.of(new HomeMade.InHash("books", factory)));
-                  return manager;
-                }),
+            Instance.manager(factory -> {
+              SimpleCacheManager manager = new SimpleCacheManager();
+              manager.setCaches(List.of(new HomeMade.InHash("books", factory)));
+              return manager;
+            }),
             "paddock.defaults.coordinate=true",
             "paddock.caches.books.overload-exceptions=java.io.IOException")) {
       assertThat(app.overload(new EOFException())).contains("paddock.caches.books.load-limit=");
@@ -75,9 +74,8 @@ final class OverloadExceptionsIT {
       Runnable herd =
           () ->
               IntStream.range(0, 8)
-                  .mapToObj(
-                      i ->
-                          Library.later(() -> catchThrowable(() -> app.library.find("2", failing))))
+                  .mapToObj(i ->
+                      Library.later(() -> catchThrowable(() -> app.library.find("2", failing))))
                   .toList()
                   .forEach(CompletableFuture::join);
 

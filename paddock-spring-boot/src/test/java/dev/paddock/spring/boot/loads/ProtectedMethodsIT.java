@@ -182,10 +182,9 @@ final class ProtectedMethodsIT {
   @EnumSource
   void loadThrowingSecurityException_everyWaiterRunsTheMethodItself(Mode mode) {
     HeldQuery query =
-        new HeldQuery(
-            () -> {
-              throw new SecurityException();
-            });
+        new HeldQuery(() -> {
+          throw new SecurityException();
+        });
     for (var call : twoRounds(mode, query, library -> library.find(id, query))) {
       assertThatThrownBy(call::join).hasCauseInstanceOf(SecurityException.class);
     }
@@ -271,11 +270,10 @@ final class ProtectedMethodsIT {
       makeStale(instance);
       HeldQuery query = new HeldQuery(Library.TENANT::get);
       var winner =
-          later(
-              () -> {
-                Library.TENANT.set("north");
-                return instance.library.unless(id, query);
-              });
+          later(() -> {
+            Library.TENANT.set("north");
+            return instance.library.unless(id, query);
+          });
       query.awaitRuns(1);
       assertThat(instance.library.unless(id, query)).isEqualTo("stale");
       query.release();

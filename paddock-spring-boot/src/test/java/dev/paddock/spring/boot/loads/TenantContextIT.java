@@ -335,16 +335,14 @@ final class TenantContextIT {
 
     private RedisCacheConfiguration configuration() {
       return RedisCacheConfiguration.defaultCacheConfig()
-          .computePrefixWith(
-              name -> {
-                prefixTenants.add(tenant());
-                return tenant() + ":" + name + "::";
-              })
-          .entryTtl(
-              (key, value) -> {
-                ttlTenants.put(element(value), tenant());
-                return Duration.ofHours(10);
-              });
+          .computePrefixWith(name -> {
+            prefixTenants.add(tenant());
+            return tenant() + ":" + name + "::";
+          })
+          .entryTtl((key, value) -> {
+            ttlTenants.put(element(value), tenant());
+            return Duration.ofHours(10);
+          });
     }
 
     private CacheResolver resolver(CacheManager manager) {
@@ -376,15 +374,14 @@ final class TenantContextIT {
         result.join();
         eventually(() -> ownerOf(id, value) != null);
         instance.awaitIdle();
-        right.removeIf(
-            use ->
-                !tenant.equals(
-                    switch (use) {
-                      case PREFIX -> ownerOf(id, value);
-                      case METHOD -> source.queriedAs.join();
-                      case SECOND_CACHE -> secondCacheTenants.get(value);
-                      case TTL -> ttlTenants.get(value);
-                    }));
+        right.removeIf(use ->
+            !tenant.equals(
+                switch (use) {
+                  case PREFIX -> ownerOf(id, value);
+                  case METHOD -> source.queriedAs.join();
+                  case SECOND_CACHE -> secondCacheTenants.get(value);
+                  case TTL -> ttlTenants.get(value);
+                }));
       }
       return right;
     }
@@ -425,12 +422,11 @@ final class TenantContextIT {
                       : "old"));
       redis.console().command("EXPIRE", tenant + ":prices::" + id, "3600");
       AtomicReference<CompletableFuture<?>> result = new AtomicReference<>();
-      eventually(
-          () -> {
-            result.set(call(tenant, shape, id, source));
-            CompletableFuture.anyOf(result.get(), source.queriedAs).join();
-            return source.queriedAs.isDone();
-          });
+      eventually(() -> {
+        result.set(call(tenant, shape, id, source));
+        CompletableFuture.anyOf(result.get(), source.queriedAs).join();
+        return source.queriedAs.isDone();
+      });
       return result.get();
     }
 

@@ -52,13 +52,12 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
     FleetKey key = cachedKey(front);
 
     Held reader =
-        TRANSACTION.execute(
-            status -> {
-              key.here().delete();
-              Held older = load(key.on(instance), "old");
-              assertThat(key.here().read(() -> "new")).isEqualTo("new");
-              return older;
-            });
+        TRANSACTION.execute(status -> {
+          key.here().delete();
+          Held older = load(key.on(instance), "old");
+          assertThat(key.here().read(() -> "new")).isEqualTo("new");
+          return older;
+        });
 
     assertThat(reader.end()).isEqualTo("old");
     assertThat(key.cached()).isEqualTo("new");
@@ -72,14 +71,13 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
     List<CompletableFuture<String>> waiters = new ArrayList<>();
 
     Held reader =
-        TRANSACTION.execute(
-            status -> {
-              key.here().delete();
-              Held older = load(key.on(instance), "old");
-              waiters.addAll(waiters(key, 2, () -> "old"));
-              assertThat(key.here().read(() -> "new")).isEqualTo("new");
-              return older;
-            });
+        TRANSACTION.execute(status -> {
+          key.here().delete();
+          Held older = load(key.on(instance), "old");
+          waiters.addAll(waiters(key, 2, () -> "old"));
+          assertThat(key.here().read(() -> "new")).isEqualTo("new");
+          return older;
+        });
 
     assertThat(reader.end()).isEqualTo("old");
     assertThat(waiters).extracting(CompletableFuture::join).containsOnly("old");
@@ -91,18 +89,17 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
       Front front, int instance) {
     FleetKey key = cachedKey(front);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().delete();
-          Held older = load(key.on(instance), "old");
-          Query own =
-              () -> {
-                assertThat(older.end()).isEqualTo("old");
-                key.awaitValue();
-                return "new";
-              };
-          assertThat(key.here().read(own)).isEqualTo("new");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().delete();
+      Held older = load(key.on(instance), "old");
+      Query own =
+          () -> {
+            assertThat(older.end()).isEqualTo("old");
+            key.awaitValue();
+            return "new";
+          };
+      assertThat(key.here().read(own)).isEqualTo("new");
+    });
 
     assertThat(key.cached()).isEqualTo("new");
   }
@@ -192,13 +189,12 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
       Front front, int instance) {
     FleetKey key = cachedKey(front);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().delete();
-          assertThat(key.here().read(() -> "new")).isEqualTo("new");
-          assertThat(loadInTransaction(key.on(instance), "old", true).end()).isEqualTo("old");
-          key.awaitValue();
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().delete();
+      assertThat(key.here().read(() -> "new")).isEqualTo("new");
+      assertThat(loadInTransaction(key.on(instance), "old", true).end()).isEqualTo("old");
+      key.awaitValue();
+    });
 
     assertThat(key.cached()).isIn("new", "missed");
   }
@@ -223,13 +219,12 @@ final class TransactionsAfterDeletesIT extends FleetScenarios {
   void putDeferredUntilCommit_whenAReaderCachesTheOldRow_removesThatRow(Front front, int instance) {
     FleetKey key = cachedKey(front);
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          key.here().delete();
-          assertThat(key.here().read(() -> "new")).isEqualTo("new");
-          assertThat(later(() -> key.on(instance).read(() -> "old")).join()).isEqualTo("old");
-          key.awaitValue();
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      key.here().delete();
+      assertThat(key.here().read(() -> "new")).isEqualTo("new");
+      assertThat(later(() -> key.on(instance).read(() -> "old")).join()).isEqualTo("old");
+      key.awaitValue();
+    });
 
     assertThat(key.cached()).isIn("new", "missed");
   }

@@ -73,14 +73,13 @@ final class UnreadableCopiesIT {
             .serializeValuesWith(SerializationPair.fromSerializer(SERIALIZER));
     return new Instance(
         redis.port(),
-        Instance.manager(
-            factory ->
-                RedisCacheManager.builder(
-                        kind == CacheKind.CUSTOM_WRITER
-                            ? new TemplateWriter(factory)
-                            : RedisCacheWriter.nonLockingRedisCacheWriter(factory))
-                    .cacheDefaults(values)
-                    .build()),
+        Instance.manager(factory ->
+            RedisCacheManager.builder(
+                    kind == CacheKind.CUSTOM_WRITER
+                        ? new TemplateWriter(factory)
+                        : RedisCacheWriter.nonLockingRedisCacheWriter(factory))
+                .cacheDefaults(values)
+                .build()),
         "spring.data.redis.client-type=" + (kind == CacheKind.JEDIS ? "jedis" : "lettuce"));
   }
 

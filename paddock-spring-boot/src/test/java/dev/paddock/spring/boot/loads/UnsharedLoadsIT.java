@@ -105,12 +105,11 @@ final class UnsharedLoadsIT extends FleetScenarios {
     Held reader = load(key.here(), "committed");
     var waiters = waiters(key, 2, () -> "committed");
 
-    TRANSACTION.executeWithoutResult(
-        status -> {
-          assertThat(key.there().read(() -> "uncommitted")).isEqualTo("uncommitted");
-          assertThat(reader.end()).isEqualTo("committed");
-          assertThat(waiters).extracting(CompletableFuture::join).containsOnly("committed");
-        });
+    TRANSACTION.executeWithoutResult(status -> {
+      assertThat(key.there().read(() -> "uncommitted")).isEqualTo("uncommitted");
+      assertThat(reader.end()).isEqualTo("committed");
+      assertThat(waiters).extracting(CompletableFuture::join).containsOnly("committed");
+    });
   }
 
   @ParameterizedTest
@@ -148,14 +147,13 @@ final class UnsharedLoadsIT extends FleetScenarios {
     FleetKey key = cachedKey(front);
     CompletableFuture<Held> reader = new CompletableFuture<>();
     var next =
-        later(
-            () -> {
-              beginRequest();
-              key.here().remove(Removal.EVICT);
-              reader.complete(load(key.here(), "old"));
-              beginRequest();
-              return key.here().read(() -> "second");
-            });
+        later(() -> {
+          beginRequest();
+          key.here().remove(Removal.EVICT);
+          reader.complete(load(key.here(), "old"));
+          beginRequest();
+          return key.here().read(() -> "second");
+        });
 
     key.awaitWaiters(1);
 
@@ -221,13 +219,12 @@ final class UnsharedLoadsIT extends FleetScenarios {
       for (boolean commits : List.of(true, false)) {
         FleetKey key = fleets.newKey(front);
 
-        TRANSACTION.executeWithoutResult(
-            status -> {
-              shape.read(key.here().app().library, key.id(), () -> "own");
-              if (!commits) {
-                status.setRollbackOnly();
-              }
-            });
+        TRANSACTION.executeWithoutResult(status -> {
+          shape.read(key.here().app().library, key.id(), () -> "own");
+          if (!commits) {
+            status.setRollbackOnly();
+          }
+        });
 
         assertThat(key.cached()).as("%s", shape).isEqualTo(commits ? "own" : "missed");
       }

@@ -116,19 +116,18 @@ final class WaitingIT {
         };
     List<CompletableFuture<String>> calls = new ArrayList<>();
     var holder =
-        later(
-            () -> {
-              synchronized (monitor) {
-                for (int i = 0; i < 40; i++) {
-                  calls.add(later(() -> instance.library.find(id, query)));
-                }
-                eventually(() -> entered.get() > 0);
-                for (int i = 0; i < 40; i++) {
-                  calls.add(later(() -> instance.library.find(id, query)));
-                }
-                return instance.library.find(id, query);
-              }
-            });
+        later(() -> {
+          synchronized (monitor) {
+            for (int i = 0; i < 40; i++) {
+              calls.add(later(() -> instance.library.find(id, query)));
+            }
+            eventually(() -> entered.get() > 0);
+            for (int i = 0; i < 40; i++) {
+              calls.add(later(() -> instance.library.find(id, query)));
+            }
+            return instance.library.find(id, query);
+          }
+        });
 
     eventually(holder::isDone);
 
@@ -146,9 +145,8 @@ final class WaitingIT {
     eventually(() -> needsConnection.runs() > 0);
 
     var connected =
-        later(
-            () ->
-                FleetScenarios.inReadOnlyTransaction(() -> instance.library.find(id, () -> "own")));
+        later(() ->
+            FleetScenarios.inReadOnlyTransaction(() -> instance.library.find(id, () -> "own")));
     eventually(connected::isDone);
 
     assertThat(connected.join()).isEqualTo("own");
@@ -233,26 +231,24 @@ final class WaitingIT {
   void keyWhoseLoadsKeepFailing_callersStopWaitingForEachOther(String mode) {
     Instance instance = instance(mode);
     HeldQuery failing =
-        new HeldQuery(
-            () -> {
-              throw new IllegalStateException("down");
-            });
+        new HeldQuery(() -> {
+          throw new IllegalStateException("down");
+        });
     try {
       // Repeat until a caller bypasses the wait. Until then, each caller waits for a load that then
       // fails.
-      eventually(
-          () -> {
-            int waits = instance.waits();
-            int runs = failing.runs();
-            var unused = later(() -> instance.library.find(id, failing));
-            eventually(() -> instance.waits() > waits || failing.runs() > runs);
-            if (instance.waits() == waits) {
-              return runs > 0;
-            }
-            failing.releaseOne();
-            eventually(() -> failing.runs() > runs);
-            return false;
-          });
+      eventually(() -> {
+        int waits = instance.waits();
+        int runs = failing.runs();
+        var unused = later(() -> instance.library.find(id, failing));
+        eventually(() -> instance.waits() > waits || failing.runs() > runs);
+        if (instance.waits() == waits) {
+          return runs > 0;
+        }
+        failing.releaseOne();
+        eventually(() -> failing.runs() > runs);
+        return false;
+      });
     } finally {
       failing.release();
     }

@@ -79,33 +79,30 @@ final class DeniedLockIT {
   @ValueSource(strings = {"-evalsha", "-hset"})
   void acquire_whenTheRedisAclDeniesACommand_failsWithoutRetrying(String rule) {
     applicationWithout(rule)
-        .run(
-            context -> {
-              Orders orders = context.getBean(Orders.class);
-              LeaseLock leases = context.getBean(LeaseLock.class);
-              var job =
-                  new LockConfiguration(Instant.now(), "job", Duration.ofHours(1), Duration.ZERO);
-              List<ThrowingCallable> calls =
-                  List.of(
-                      orders::confirm,
-                      orders::confirmInTurn,
-                      () -> orders.confirmLater().join(),
-                      () -> new PaddockLockProvider(leases).lock(job),
-                      () -> new PaddockLockRegistry(leases, "app").obtain("key").lock());
-              for (ThrowingCallable call : calls) {
-                assertThatThrownBy(call).hasStackTraceContaining("the server answered");
-                assertThat(attempts.getAndSet(0)).isOne();
-              }
-            });
+        .run(context -> {
+          Orders orders = context.getBean(Orders.class);
+          LeaseLock leases = context.getBean(LeaseLock.class);
+          var job = new LockConfiguration(Instant.now(), "job", Duration.ofHours(1), Duration.ZERO);
+          List<ThrowingCallable> calls =
+              List.of(
+                  orders::confirm,
+                  orders::confirmInTurn,
+                  () -> orders.confirmLater().join(),
+                  () -> new PaddockLockProvider(leases).lock(job),
+                  () -> new PaddockLockRegistry(leases, "app").obtain("key").lock());
+          for (ThrowingCallable call : calls) {
+            assertThatThrownBy(call).hasStackTraceContaining("the server answered");
+            assertThat(attempts.getAndSet(0)).isOne();
+          }
+        });
   }
 
   @Test
   void acquire_whenTheAclDeniesTheTimeCommandAtStartup_throwsInsteadOfWaiting() {
     applicationWithout("-time")
-        .run(
-            context ->
-                assertThatThrownBy(context.getBean(Orders.class)::confirmInTurn)
-                    .isInstanceOf(StoreException.class)
-                    .hasMessageContaining("has not been reached yet"));
+        .run(context ->
+            assertThatThrownBy(context.getBean(Orders.class)::confirmInTurn)
+                .isInstanceOf(StoreException.class)
+                .hasMessageContaining("has not been reached yet"));
   }
 }

@@ -165,11 +165,10 @@ final class LeasedFutureContextTest {
     Exports exports = start(DecoratorBean.class);
     tenant.set("north");
     CompletableFuture<String> outer =
-        exports.run(
-            () -> {
-              var unused = exports.run(tenant::get);
-              return tenant.get();
-            });
+        exports.run(() -> {
+          var unused = exports.run(tenant::get);
+          return tenant.get();
+        });
 
     assertThat(await(outer)).isEqualTo("north");
   }

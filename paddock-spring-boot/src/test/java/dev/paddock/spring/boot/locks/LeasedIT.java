@@ -104,30 +104,27 @@ final class LeasedIT {
     Contexts.runner(port)
         .withBean(Jobs.class)
         .withPropertyValues("jobs.short=brief")
-        .run(
-            here ->
-                Contexts.runner(port)
-                    .withBean(Jobs.class)
-                    .withPropertyValues("jobs.short=brief")
-                    .run(
-                        there ->
-                            body.run(
-                                here.getBean(Jobs.class),
-                                there.getBean(Jobs.class),
-                                here.getBean(LeaseLock.class))));
+        .run(here ->
+            Contexts.runner(port)
+                .withBean(Jobs.class)
+                .withPropertyValues("jobs.short=brief")
+                .run(there ->
+                    body.run(
+                        here.getBean(Jobs.class),
+                        there.getBean(Jobs.class),
+                        here.getBean(LeaseLock.class))));
   }
 
   private static CompletableFuture<@Nullable String> inBackground(Jobs jobs) throws Exception {
     CompletableFuture<@Nullable String> result = new CompletableFuture<>();
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                result.complete(jobs.report());
-              } catch (InterruptedException | RuntimeException e) {
-                result.completeExceptionally(e);
-              }
-            });
+        new Thread(() -> {
+          try {
+            result.complete(jobs.report());
+          } catch (InterruptedException | RuntimeException e) {
+            result.completeExceptionally(e);
+          }
+        });
     thread.setDaemon(true);
     thread.start();
     assertThat(jobs.entered().await(30, TimeUnit.SECONDS)).isTrue();
@@ -136,18 +133,17 @@ final class LeasedIT {
 
   @Test
   void methodRunningOnAnotherInstance_isSkipped_andLaterRunsWithALargerToken() {
-    twoApplications(
-        (here, there, lock) -> {
-          CompletableFuture<@Nullable String> running = inBackground(here);
-          assertThat(there.report()).isNull();
-          assertThat(there.tokens()).isEmpty();
-          here.gate().countDown();
-          assertThat(running.get(30, TimeUnit.SECONDS)).isEqualTo("done");
-          there.gate().countDown();
-          assertThat(there.report()).isEqualTo("done");
-          assertThat(there.tokens().get(0)).isGreaterThan(here.tokens().get(0));
-          assertThat(CurrentLease.get()).isEmpty();
-        });
+    twoApplications((here, there, lock) -> {
+      CompletableFuture<@Nullable String> running = inBackground(here);
+      assertThat(there.report()).isNull();
+      assertThat(there.tokens()).isEmpty();
+      here.gate().countDown();
+      assertThat(running.get(30, TimeUnit.SECONDS)).isEqualTo("done");
+      there.gate().countDown();
+      assertThat(there.report()).isEqualTo("done");
+      assertThat(there.tokens().get(0)).isGreaterThan(here.tokens().get(0));
+      assertThat(CurrentLease.get()).isEmpty();
+    });
   }
 
   /** Aspects that bind an annotation, such as Resilience4j's, need the current invocation. */
@@ -160,14 +156,13 @@ final class LeasedIT {
     Contexts.runner(requireNonNull(server).port())
         .withBean(Jobs.class)
         .withPropertyValues("jobs.short=brief")
-        .run(
-            context -> {
-              Jobs jobs = context.getBean(Jobs.class);
-              ((Advised) jobs).addAdvisor(0, ExposeInvocationInterceptor.ADVISOR);
-              ((Advised) jobs).addAdvice(advice);
+        .run(context -> {
+          Jobs jobs = context.getBean(Jobs.class);
+          ((Advised) jobs).addAdvisor(0, ExposeInvocationInterceptor.ADVISOR);
+          ((Advised) jobs).addAdvice(advice);
 
-              assertThat(jobs.async().join()).isEqualTo("async");
-            });
+          assertThat(jobs.async().join()).isEqualTo("async");
+        });
   }
 
   @Test
@@ -176,57 +171,53 @@ final class LeasedIT {
       Contexts.runner(redis.port())
           .withBean(Jobs.class)
           .withPropertyValues("jobs.short=brief", "paddock.require-redis=true")
-          .run(
-              context -> {
-                redis.pause();
-                assertThatThrownBy(context.getBean(Jobs.class)::request)
-                    .isInstanceOf(StoreException.class)
-                    .hasMessageContaining("ACQUIRE");
-              });
+          .run(context -> {
+            redis.pause();
+            assertThatThrownBy(context.getBean(Jobs.class)::request)
+                .isInstanceOf(StoreException.class)
+                .hasMessageContaining("ACQUIRE");
+          });
     }
   }
 
   @Test
   void keyExpression_isPartOfTheLockName() {
-    twoApplications(
-        (here, there, lock) -> {
-          try (var held = lock.tryAcquire("region:eu", LeaseOptions.defaults()).orElseThrow()) {
-            here.gate().countDown();
-            assertThat(held.isValid()).isTrue();
-            assertThat(here.perRegion("asia")).isEqualTo(4);
-            assertThatThrownBy(() -> here.perRegion("eu"))
-                .isInstanceOf(LeaseTimeoutException.class)
-                .hasMessageContaining("region:eu");
-          }
-          assertThat(here.perRegion("eu")).isEqualTo(2);
-        });
+    twoApplications((here, there, lock) -> {
+      try (var held = lock.tryAcquire("region:eu", LeaseOptions.defaults()).orElseThrow()) {
+        here.gate().countDown();
+        assertThat(held.isValid()).isTrue();
+        assertThat(here.perRegion("asia")).isEqualTo(4);
+        assertThatThrownBy(() -> here.perRegion("eu"))
+            .isInstanceOf(LeaseTimeoutException.class)
+            .hasMessageContaining("region:eu");
+      }
+      assertThat(here.perRegion("eu")).isEqualTo(2);
+    });
   }
 
   @Test
   void shortMethod_withAMinimumHold_isSkippedIfCalledAgainImmediately() {
-    twoApplications(
-        (here, there, lock) -> {
-          assertThat(here.brief()).isEqualTo("ran");
-          assertThat(here.brief()).isNull();
-          assertThat(there.brief()).isNull();
-        });
+    twoApplications((here, there, lock) -> {
+      assertThat(here.brief()).isEqualTo("ran");
+      assertThat(here.brief()).isNull();
+      assertThat(there.brief()).isNull();
+    });
   }
 
   @Test
   void methodReturningAFuture_holdsTheLeaseUntilItCompletes() {
-    twoApplications(
-        (here, there, lock) -> {
-          CompletableFuture<String> running = here.async();
-          assertThat(here.entered().await(30, TimeUnit.SECONDS)).isTrue();
-          assertThat(there.async().get(30, TimeUnit.SECONDS)).isNull();
-          assertThat(running.isDone()).isFalse();
-          here.promise().complete("done");
-          assertThat(running.get(30, TimeUnit.SECONDS)).isEqualTo("done");
-          there.promise().complete("again");
-          await()
-              .atMost(Duration.ofSeconds(30))
-              .untilAsserted(
-                  () -> assertThat(there.async().get(30, TimeUnit.SECONDS)).isEqualTo("again"));
-        });
+    twoApplications((here, there, lock) -> {
+      CompletableFuture<String> running = here.async();
+      assertThat(here.entered().await(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(there.async().get(30, TimeUnit.SECONDS)).isNull();
+      assertThat(running.isDone()).isFalse();
+      here.promise().complete("done");
+      assertThat(running.get(30, TimeUnit.SECONDS)).isEqualTo("done");
+      there.promise().complete("again");
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(
+              () -> assertThat(there.async().get(30, TimeUnit.SECONDS)).isEqualTo("again"));
+    });
   }
 }

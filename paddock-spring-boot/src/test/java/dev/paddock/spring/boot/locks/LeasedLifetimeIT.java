@@ -224,11 +224,10 @@ final class LeasedLifetimeIT {
   void finalStaticOrMisconfiguredLeasedMethod_failsAtStartup(Class<?> type) {
     runner()
         .withBean(type)
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasStackTraceContaining("@Leased on " + type.getName() + ".work()"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("@Leased on " + type.getName() + ".work()"));
   }
 
   private static void assertStartupFails(ApplicationContextRunner runner, String advice) {
@@ -245,12 +244,11 @@ final class LeasedLifetimeIT {
   void unusualLockNames_thatReferToNoParameter_areAccepted() {
     runner()
         .withBean(UnusualNames.class)
-        .run(
-            context -> {
-              UnusualNames names = context.getBean(UnusualNames.class);
-              assertThat(names.fixed("7")).isEqualTo("a#id-c-#1-Jobs#id");
-              assertThat(names.keyed("7")).isEqualTo("a:7");
-            });
+        .run(context -> {
+          UnusualNames names = context.getBean(UnusualNames.class);
+          assertThat(names.fixed("7")).isEqualTo("a#id-c-#1-Jobs#id");
+          assertThat(names.keyed("7")).isEqualTo("a:7");
+        });
   }
 
   @Test
@@ -273,103 +271,94 @@ final class LeasedLifetimeIT {
   @Test
   void key_tooLongOrWithALineBreak_getsALockOfItsOwn() {
     String longest = "x".repeat(200 - "key:".length());
-    withJobs(
-        jobs -> {
-          assertThat(jobs.key(longest)).isEqualTo("key:" + longest);
-          assertThat(List.of(longest + "1", longest + "2", "a\nb", "a\rb", "a_b", "a\uD800b"))
-              .map(jobs::key)
-              .doesNotHaveDuplicates()
-              .allMatch(name -> name.startsWith("key:"));
-        });
+    withJobs(jobs -> {
+      assertThat(jobs.key(longest)).isEqualTo("key:" + longest);
+      assertThat(List.of(longest + "1", longest + "2", "a\nb", "a\rb", "a_b", "a\uD800b"))
+          .map(jobs::key)
+          .doesNotHaveDuplicates()
+          .allMatch(name -> name.startsWith("key:"));
+    });
   }
 
   @Test
   void futures_holdTheLeaseUntilDoneAndLeaveNoneWhenCancelled() {
-    withJobs(
-        jobs -> {
-          FutureTask<String> work = new FutureTask<>(() -> "done");
-          Future<String> result = jobs.future(work);
-          assertThat(jobs.future(work)).succeedsWithin(LIMIT).isNull();
-          work.run();
-          assertThat(result).succeedsWithin(LIMIT).isEqualTo("done");
-          assertThat(stored("future").owner()).isNull();
+    withJobs(jobs -> {
+      FutureTask<String> work = new FutureTask<>(() -> "done");
+      Future<String> result = jobs.future(work);
+      assertThat(jobs.future(work)).succeedsWithin(LIMIT).isNull();
+      work.run();
+      assertThat(result).succeedsWithin(LIMIT).isEqualTo("done");
+      assertThat(stored("future").owner()).isNull();
 
-          other.runIfAcquired(
-              "stage", LeaseOptions.defaults(), lease -> jobs.stage().cancel(false));
-          assertThat(jobs.stage()).succeedsWithin(LIMIT).isEqualTo("ran");
-        });
+      other.runIfAcquired("stage", LeaseOptions.defaults(), lease -> jobs.stage().cancel(false));
+      assertThat(jobs.stage()).succeedsWithin(LIMIT).isEqualTo("ran");
+    });
   }
 
   @Test
   void publisher_holdsOneLeasePerSubscription() {
-    withJobs(
-        jobs -> {
-          Mono<String> quick = jobs.mono(Mono.just("done"));
-          assertThat(stored("mono").owner()).isNull();
-          var endless = jobs.mono(Mono.never()).subscribe();
-          await().atMost(LIMIT).until(() -> stored("mono").owner() != null);
-          assertThat(quick.block(LIMIT)).isNull();
-          endless.dispose();
-          await().atMost(LIMIT).until(() -> stored("mono").owner() == null);
-          assertThatThrownBy(() -> jobs.mono(Mono.error(new ArithmeticException())).block(LIMIT))
-              .isInstanceOf(ArithmeticException.class);
-          assertThat(quick.repeat(2).collectList().block(LIMIT)).hasSize(3);
-          assertThat(jobs.flux(Flux.just(1, 2)).collectList().block(LIMIT)).containsExactly(1, 2);
-        });
+    withJobs(jobs -> {
+      Mono<String> quick = jobs.mono(Mono.just("done"));
+      assertThat(stored("mono").owner()).isNull();
+      var endless = jobs.mono(Mono.never()).subscribe();
+      await().atMost(LIMIT).until(() -> stored("mono").owner() != null);
+      assertThat(quick.block(LIMIT)).isNull();
+      endless.dispose();
+      await().atMost(LIMIT).until(() -> stored("mono").owner() == null);
+      assertThatThrownBy(() -> jobs.mono(Mono.error(new ArithmeticException())).block(LIMIT))
+          .isInstanceOf(ArithmeticException.class);
+      assertThat(quick.repeat(2).collectList().block(LIMIT)).hasSize(3);
+      assertThat(jobs.flux(Flux.just(1, 2)).collectList().block(LIMIT)).containsExactly(1, 2);
+    });
   }
 
   @Test
   void lostLease_isLoggedAndInterruptsOrCancelsTheMethod(CapturedOutput output) {
-    withJobs(
-        jobs -> {
-          assertThatThrownBy(
-                  () ->
-                      jobs.blocking(
-                          () -> {
-                            server.console().command("DEL", StoredForm.leaseKey("blocking"));
-                            var unused = CurrentLease.get().orElseThrow().extendAsync();
-                            return new CountDownLatch(1).await(30, TimeUnit.SECONDS);
-                          }))
-              .isInstanceOf(InterruptedException.class);
-          await()
-              .atMost(LIMIT)
-              .untilAsserted(() -> assertThat(output).contains("Lease \"blocking\"", "was lost"));
+    withJobs(jobs -> {
+      assertThatThrownBy(() ->
+              jobs.blocking(() -> {
+                server.console().command("DEL", StoredForm.leaseKey("blocking"));
+                var unused = CurrentLease.get().orElseThrow().extendAsync();
+                return new CountDownLatch(1).await(30, TimeUnit.SECONDS);
+              }))
+          .isInstanceOf(InterruptedException.class);
+      await()
+          .atMost(LIMIT)
+          .untilAsserted(() -> assertThat(output).contains("Lease \"blocking\"", "was lost"));
 
-          CompletableFuture<Lease> lease = new CompletableFuture<>();
-          CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
-          var result =
-              jobs.flux(
-                      Flux.deferContextual(
-                          context -> {
-                            lease.complete(context.get(Lease.class));
-                            return Flux.never().doOnCancel(() -> cancelled.complete(true));
-                          }))
-                  .then()
-                  .toFuture();
-          lose(lease.get(30, TimeUnit.SECONDS));
-          assertThat(cancelled).succeedsWithin(LIMIT);
-          await().atMost(LIMIT).until(result::isCancelled);
-        });
+      CompletableFuture<Lease> lease = new CompletableFuture<>();
+      CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+      var result =
+          jobs.flux(
+                  Flux.deferContextual(context -> {
+                    lease.complete(context.get(Lease.class));
+                    return Flux.never().doOnCancel(() -> cancelled.complete(true));
+                  }))
+              .then()
+              .toFuture();
+      lose(lease.get(30, TimeUnit.SECONDS));
+      assertThat(cancelled).succeedsWithin(LIMIT);
+      await().atMost(LIMIT).until(result::isCancelled);
+    });
   }
 
   @Test
   void lockKeys_areEqualForEqualArguments_andUnstableKeysAreRejected() {
-    withJobs(
-        jobs -> {
-          Set<String> backwards = new LinkedHashSet<>(List.of("b", "a"));
-          assertThat(jobs.key(new int[] {1, 2})).isEqualTo("key:[1, 2]");
-          assertThat(jobs.key(new Route(backwards))).isEqualTo("key:Route[stops=[a, b]]");
-          assertThat(jobs.joined(backwards)).isEqualTo("key:xa,b");
-          assertThat(jobs.joined(List.of("z", backwards))).isEqualTo("key:xz,a,b");
-          assertThat(jobs.joined(new Object[] {7, backwards})).isEqualTo("key:x7,a,b");
-          assertThat(jobs.joined(Optional.of(backwards)))
-              .isEqualTo(jobs.joined(Optional.of(new LinkedHashSet<>(List.of("a", "b")))));
-          assertThat(jobs.key(Map.entry("a", new int[] {1}))).isEqualTo("key:a=[1]");
-          assertThat(jobs.joined(7)).isEqualTo("key:x7");
-          assertThatThrownBy(() -> jobs.key(null)).hasMessageContainingAll("@Leased", "is null");
-          assertThatThrownBy(() -> jobs.key(List.of(new Jobs()))).hasMessageContaining("toString");
-          assertThatThrownBy(() -> jobs.joined(new Jobs())).hasMessageContaining("toString");
-        });
+    withJobs(jobs -> {
+      Set<String> backwards = new LinkedHashSet<>(List.of("b", "a"));
+      assertThat(jobs.key(new int[] {1, 2})).isEqualTo("key:[1, 2]");
+      assertThat(jobs.key(new Route(backwards))).isEqualTo("key:Route[stops=[a, b]]");
+      assertThat(jobs.joined(backwards)).isEqualTo("key:xa,b");
+      assertThat(jobs.joined(List.of("z", backwards))).isEqualTo("key:xz,a,b");
+      assertThat(jobs.joined(new Object[] {7, backwards})).isEqualTo("key:x7,a,b");
+      assertThat(jobs.joined(Optional.of(backwards)))
+          .isEqualTo(jobs.joined(Optional.of(new LinkedHashSet<>(List.of("a", "b")))));
+      assertThat(jobs.key(Map.entry("a", new int[] {1}))).isEqualTo("key:a=[1]");
+      assertThat(jobs.joined(7)).isEqualTo("key:x7");
+      assertThatThrownBy(() -> jobs.key(null)).hasMessageContainingAll("@Leased", "is null");
+      assertThatThrownBy(() -> jobs.key(List.of(new Jobs()))).hasMessageContaining("toString");
+      assertThatThrownBy(() -> jobs.joined(new Jobs())).hasMessageContaining("toString");
+    });
   }
 
   @Test
@@ -395,25 +384,21 @@ final class LeasedLifetimeIT {
     runner()
         .withBean(Jobs.class)
         .withBean(ThreadPoolTaskExecutor.class, () -> executor)
-        .run(
-            context -> {
-              Jobs jobs = context.getBean(Jobs.class);
-              for (int i = 0; i < 2; i++) {
-                results.add(
-                    executor.submit(
-                        () ->
-                            jobs.blocking(
-                                () -> {
-                                  closing.await();
-                                  return CurrentLease.get().orElseThrow().extend();
-                                })));
-              }
-            });
+        .run(context -> {
+          Jobs jobs = context.getBean(Jobs.class);
+          for (int i = 0; i < 2; i++) {
+            results.add(
+                executor.submit(() ->
+                    jobs.blocking(() -> {
+                      closing.await();
+                      return CurrentLease.get().orElseThrow().extend();
+                    })));
+          }
+        });
     assertThat(results)
         .hasSize(2)
-        .allSatisfy(
-            result ->
-                assertThat(result).succeedsWithin(LIMIT).isEqualTo(ExtensionOutcome.EXTENDED));
+        .allSatisfy(result ->
+            assertThat(result).succeedsWithin(LIMIT).isEqualTo(ExtensionOutcome.EXTENDED));
     assertThat(stored("blocking").owner()).isNull();
   }
 
@@ -427,28 +412,25 @@ final class LeasedLifetimeIT {
       ApplicationContextRunner runner, boolean factoryStillRuns) {
     runner
         .withBean(Jobs.class)
-        .run(
-            context -> {
-              Lifecycle factory = (Lifecycle) context.getBean(RedisConnectionFactory.class);
-              Thread closer = new Thread(context::close);
-              Object outcome =
-                  context
-                      .getBean(Jobs.class)
-                      .blocking(
-                          () -> {
-                            closer.start();
-                            await()
-                                .atMost(LIMIT)
-                                .until(
-                                    () ->
-                                        Arrays.toString(closer.getStackTrace())
-                                            .contains("LeasedShutdown.awaitCalls"));
-                            assertThat(factory.isRunning()).isEqualTo(factoryStillRuns);
-                            return CurrentLease.get().orElseThrow().extend();
-                          });
-              closer.join();
-              assertThat(outcome).isEqualTo(ExtensionOutcome.EXTENDED);
-            });
+        .run(context -> {
+          Lifecycle factory = (Lifecycle) context.getBean(RedisConnectionFactory.class);
+          Thread closer = new Thread(context::close);
+          Object outcome =
+              context
+                  .getBean(Jobs.class)
+                  .blocking(() -> {
+                    closer.start();
+                    await()
+                        .atMost(LIMIT)
+                        .until(() ->
+                            Arrays.toString(closer.getStackTrace())
+                                .contains("LeasedShutdown.awaitCalls"));
+                    assertThat(factory.isRunning()).isEqualTo(factoryStillRuns);
+                    return CurrentLease.get().orElseThrow().extend();
+                  });
+          closer.join();
+          assertThat(outcome).isEqualTo(ExtensionOutcome.EXTENDED);
+        });
     assertThat(stored("blocking").owner()).isNull();
   }
 
@@ -479,15 +461,13 @@ final class LeasedLifetimeIT {
   void lockHolderNameAndFencingTokenOffset_areTakenFromProperties() {
     runner()
         .withPropertyValues("paddock.leases.holder=pod-7", "paddock.leases.token-epoch=2")
-        .run(
-            context -> {
-              LeaseLock lock = context.getBean(LeaseLock.class);
-              try (Lease lease =
-                  lock.tryAcquire("labelled", LeaseOptions.defaults()).orElseThrow()) {
-                assertThat(stored("labelled").holder()).isEqualTo("pod-7");
-                assertThat(lease.fencingToken())
-                    .isEqualTo(LeaseLock.tokenFloor(2) + stored("labelled").token());
-              }
-            });
+        .run(context -> {
+          LeaseLock lock = context.getBean(LeaseLock.class);
+          try (Lease lease = lock.tryAcquire("labelled", LeaseOptions.defaults()).orElseThrow()) {
+            assertThat(stored("labelled").holder()).isEqualTo("pod-7");
+            assertThat(lease.fencingToken())
+                .isEqualTo(LeaseLock.tokenFloor(2) + stored("labelled").token());
+          }
+        });
   }
 }

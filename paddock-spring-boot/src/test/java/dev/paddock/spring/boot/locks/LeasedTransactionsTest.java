@@ -157,11 +157,10 @@ final class LeasedTransactionsTest {
   void transaction_keepsTheLocksOfMethodsThatJoinIt_untilAfterItsCommit() {
     List<String> heldAfterCommit = new ArrayList<>();
 
-    inTransaction(
-        () -> {
-          callEachKind();
-          afterCommit(() -> heldAfterCommit.addAll(heldLocks()));
-        });
+    inTransaction(() -> {
+      callEachKind();
+      afterCommit(() -> heldAfterCommit.addAll(heldLocks()));
+    });
 
     assertThat(heldAfterCommit).containsExactlyInAnyOrder("plain", "nested", "account:1");
     assertThat(heldLocks()).isEmpty();
@@ -169,12 +168,11 @@ final class LeasedTransactionsTest {
 
   @Test
   void rollback_releasesTheLocks() {
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          accounts.book(1);
-          assertThat(heldLocks()).containsExactly("account:1");
-          status.setRollbackOnly();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      accounts.book(1);
+      assertThat(heldLocks()).containsExactly("account:1");
+      status.setRollbackOnly();
+    });
 
     assertThat(heldLocks()).isEmpty();
   }
@@ -191,70 +189,65 @@ final class LeasedTransactionsTest {
 
   @Test
   void keptLock_isReusedByTheTransactionsCalls_andKeepsOtherThreadsOut() {
-    inTransaction(
-        () -> {
-          Lease kept = accounts.book(1);
+    inTransaction(() -> {
+      Lease kept = accounts.book(1);
 
-          assertThat(accounts.book(1)).isSameAs(kept);
-          assertThat(accounts.bookSeparately(1)).isSameAs(kept);
-          assertThat(accounts.bookLater(1).join()).isSameAs(kept);
-          inNewTransaction(() -> assertThat(accounts.book(1)).isSameAs(kept));
-          assertThatThrownBy(bookOnAnotherThread(1)::join)
-              .hasCauseInstanceOf(LeaseTimeoutException.class);
-        });
+      assertThat(accounts.book(1)).isSameAs(kept);
+      assertThat(accounts.bookSeparately(1)).isSameAs(kept);
+      assertThat(accounts.bookLater(1).join()).isSameAs(kept);
+      inNewTransaction(() -> assertThat(accounts.book(1)).isSameAs(kept));
+      assertThatThrownBy(bookOnAnotherThread(1)::join)
+          .hasCauseInstanceOf(LeaseTimeoutException.class);
+    });
 
     assertThat(heldLocks()).isEmpty();
   }
 
   @Test
   void innerTransaction_releasesOnlyItsOwnLocks() {
-    inTransaction(
-        () -> {
-          accounts.book(1);
-          inNewTransaction(() -> accounts.book(2));
-          accounts.book(3);
+    inTransaction(() -> {
+      accounts.book(1);
+      inNewTransaction(() -> accounts.book(2));
+      accounts.book(3);
 
-          assertThat(heldLocks()).containsExactlyInAnyOrder("account:1", "account:3");
-        });
+      assertThat(heldLocks()).containsExactlyInAnyOrder("account:1", "account:3");
+    });
   }
 
   @Test
   void keptLockThatHasEnded_isAcquiredAgain() {
-    inTransaction(
-        () -> {
-          accounts.book(1).close();
+    inTransaction(() -> {
+      accounts.book(1).close();
 
-          assertThat(accounts.book(1).isValid()).isTrue();
-        });
+      assertThat(accounts.book(1).isValid()).isTrue();
+    });
 
     assertThat(heldLocks()).isEmpty();
   }
 
   @Test
   void minimumHold_appliesWithinTheTransaction_andOutlastsIt() {
-    inTransaction(
-        () -> {
-          assertThat(accounts.mail()).isEqualTo("sent");
-          assertThat(accounts.mail()).isNull();
-        });
+    inTransaction(() -> {
+      assertThat(accounts.mail()).isEqualTo("sent");
+      assertThat(accounts.mail()).isNull();
+    });
 
     assertThat(accounts.mail()).isNull();
   }
 
   @Test
   void callsOfOneTransaction_neverOverlap() {
-    inTransaction(
-        () -> {
-          CompletableFuture<String> work = new CompletableFuture<>();
-          var first = (CompletableFuture<String>) accounts.export(work);
-          assertThatThrownBy(() -> accounts.export(work).get())
-              .isInstanceOf(LeaseTimeoutException.class);
+    inTransaction(() -> {
+      CompletableFuture<String> work = new CompletableFuture<>();
+      var first = (CompletableFuture<String>) accounts.export(work);
+      assertThatThrownBy(() -> accounts.export(work).get())
+          .isInstanceOf(LeaseTimeoutException.class);
 
-          work.complete("done");
-          first.join();
+      work.complete("done");
+      first.join();
 
-          assertThat(((CompletableFuture<String>) accounts.export(work)).join()).isEqualTo("done");
-        });
+      assertThat(((CompletableFuture<String>) accounts.export(work)).join()).isEqualTo("done");
+    });
   }
 
   @Test
@@ -262,12 +255,11 @@ final class LeasedTransactionsTest {
     List<Lease> leases = new ArrayList<>();
     Runnable onAnotherThread = () -> leases.add(bookOnAnotherThread(1).join());
 
-    inTransaction(
-        () -> {
-          application.publishEvent(new Committed(onAnotherThread));
-          accounts.book(1);
-          afterCommit(() -> leases.addAll(List.of(accounts.bookSeparately(1), accounts.book(2))));
-        });
+    inTransaction(() -> {
+      application.publishEvent(new Committed(onAnotherThread));
+      accounts.book(1);
+      afterCommit(() -> leases.addAll(List.of(accounts.bookSeparately(1), accounts.book(2))));
+    });
 
     assertThat(leases).hasSize(3);
     assertThat(heldLocks()).isEmpty();
@@ -276,14 +268,13 @@ final class LeasedTransactionsTest {
   @Test
   @Tag("ci")
   void transaction_keepsAtMost2000Locks_andWarnsOnceOfFurtherOnes(CapturedOutput output) {
-    inTransaction(
-        () -> {
-          IntStream.range(0, 2_000).forEach(accounts::book);
-          assertThat(output).doesNotContain("smaller batches");
+    inTransaction(() -> {
+      IntStream.range(0, 2_000).forEach(accounts::book);
+      assertThat(output).doesNotContain("smaller batches");
 
-          IntStream.range(2_000, 2_002).forEach(accounts::book);
-          assertThat(heldLocks()).hasSize(2_000);
-        });
+      IntStream.range(2_000, 2_002).forEach(accounts::book);
+      assertThat(heldLocks()).hasSize(2_000);
+    });
 
     assertThat(output).containsOnlyOnce("smaller batches");
     assertThat(heldLocks()).isEmpty();

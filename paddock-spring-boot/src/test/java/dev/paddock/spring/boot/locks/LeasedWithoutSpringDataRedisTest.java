@@ -34,14 +34,11 @@ final class LeasedWithoutSpringDataRedisTest {
   }
 
   private static void assertStartupFails(ApplicationContextRunner application) {
-    application.run(
-        context ->
-            assertThat(context)
-                .getFailure()
-                .hasMessageContainingAll(
-                    "Invoices.run",
-                    "spring-boot-starter-data-redis",
-                    "paddock.leases.enabled=false"));
+    application.run(context ->
+        assertThat(context)
+            .getFailure()
+            .hasMessageContainingAll(
+                "Invoices.run", "spring-boot-starter-data-redis", "paddock.leases.enabled=false"));
   }
 
   @Test

@@ -41,13 +41,11 @@ final class LockAdapterOutageIT {
       LeaseLock.newBuilder()
           .store(proxy.uri())
           .commandTimeout(Duration.ofMillis(300))
-          .listener(
-              event -> {
-                if (event instanceof LeaseEvent.StoreFailed
-                    && failuresLeft.decrementAndGet() == 0) {
-                  proxy.healByReset();
-                }
-              })
+          .listener(event -> {
+            if (event instanceof LeaseEvent.StoreFailed && failuresLeft.decrementAndGet() == 0) {
+              proxy.healByReset();
+            }
+          })
           .build();
   private final PaddockLockRegistry registry = new PaddockLockRegistry(leases, "app", HOUR);
 

@@ -78,28 +78,25 @@ final class LockAdaptersIT {
     new ApplicationContextRunner()
         .withBean(Report.class)
         .withBean(LockProvider.class, () -> new PaddockLockProvider(other, "shop:"))
-        .run(
-            context -> {
-              Report report = context.getBean(Report.class);
-              AtomicInteger runs = new AtomicInteger();
-              report.run(runs::incrementAndGet);
-              report.run(
-                  () -> {
-                    runs.incrementAndGet();
-                    LockAssert.assertLocked();
-                    CompletableFuture.runAsync(() -> report.run(runs::incrementAndGet)).join();
-                    LockExtender.extendActiveLock(Duration.ofDays(7), Duration.ofMinutes(5));
-                    assertThat(stored("shop:report").remaining())
-                        .isGreaterThan(Duration.ofHours(23));
-                    assertThat(CurrentLease.get().orElseThrow().fencingToken())
-                        .isEqualTo(stored("shop:report").token());
-                  });
-              report.run(runs::incrementAndGet);
-              assertThat(runs).hasValue(2);
-              assertThat(stored("shop:report").remaining())
-                  .isBetween(Duration.ofMinutes(3), Duration.ofMinutes(5));
-              assertThat(CurrentLease.get()).isEmpty();
-            });
+        .run(context -> {
+          Report report = context.getBean(Report.class);
+          AtomicInteger runs = new AtomicInteger();
+          report.run(runs::incrementAndGet);
+          report.run(() -> {
+            runs.incrementAndGet();
+            LockAssert.assertLocked();
+            CompletableFuture.runAsync(() -> report.run(runs::incrementAndGet)).join();
+            LockExtender.extendActiveLock(Duration.ofDays(7), Duration.ofMinutes(5));
+            assertThat(stored("shop:report").remaining()).isGreaterThan(Duration.ofHours(23));
+            assertThat(CurrentLease.get().orElseThrow().fencingToken())
+                .isEqualTo(stored("shop:report").token());
+          });
+          report.run(runs::incrementAndGet);
+          assertThat(runs).hasValue(2);
+          assertThat(stored("shop:report").remaining())
+              .isBetween(Duration.ofMinutes(3), Duration.ofMinutes(5));
+          assertThat(CurrentLease.get()).isEmpty();
+        });
   }
 
   @Test

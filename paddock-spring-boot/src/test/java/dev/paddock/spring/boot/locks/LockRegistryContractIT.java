@@ -103,11 +103,10 @@ final class LockRegistryContractIT {
     WeakReference<Lock> unused = new WeakReference<>(here.obtain("unused"));
     await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              System.gc();
-              return unused.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return unused.refersTo(null);
+        });
     assertThat(here.obtain("kept")).isSameAs(kept).isNotSameAs(here.obtain("held"));
     ((ExpirableLockRegistry<?>) (Object) here).expireUnusedOlderThan(0);
     here.obtain("held").unlock();
@@ -204,22 +203,20 @@ final class LockRegistryContractIT {
     int[] count = {0};
     List<FutureTask<Boolean>> workers =
         Stream.<LockRegistry<?>>of(here, here, there, there)
-            .map(
-                registry ->
-                    inThread(
+            .map(registry ->
+                inThread(() -> {
+                  for (int i = 0; i < 50; i++) {
+                    registry.executeLocked(
+                        "count",
                         () -> {
-                          for (int i = 0; i < 50; i++) {
-                            registry.executeLocked(
-                                "count",
-                                () -> {
-                                  int before = count[0];
-                                  assertThat(registry.obtain("count").tryLock()).isTrue();
-                                  registry.obtain("count").unlock();
-                                  count[0] = before + 1;
-                                });
-                          }
-                          return true;
-                        }))
+                          int before = count[0];
+                          assertThat(registry.obtain("count").tryLock()).isTrue();
+                          registry.obtain("count").unlock();
+                          count[0] = before + 1;
+                        });
+                  }
+                  return true;
+                }))
             .toList();
     for (FutureTask<Boolean> worker : workers) {
       assertThat(worker.get()).isTrue();

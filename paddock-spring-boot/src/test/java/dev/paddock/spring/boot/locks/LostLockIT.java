@@ -65,28 +65,27 @@ final class LostLockIT {
         .withPropertyValues("paddock.command-timeout=30s")
         .withBean(LeaseListener.class, () -> events::add)
         .withBean(Jobs.class)
-        .run(
-            context -> {
-              Jobs jobs = context.getBean(Jobs.class);
-              jobs.run(() -> {});
-              jobs.run(() -> jobs.run(this::flush));
-              jobs.runHourly(this::flush);
+        .run(context -> {
+          Jobs jobs = context.getBean(Jobs.class);
+          jobs.run(() -> {});
+          jobs.run(() -> jobs.run(this::flush));
+          jobs.runHourly(this::flush);
 
-              LeaseLock leases = context.getBean(LeaseLock.class);
-              SimpleLock shed = shedLock(leases, "lost-shed", HOUR, Duration.ZERO);
-              SimpleLock hourly = shedLock(leases, "lost-hourly", HOUR, HOUR);
-              Lock lock = new PaddockLockRegistry(leases, "app").obtain("lost-registry");
-              lock.lock();
-              flush();
-              assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
-              hourly.unlock();
-              shed.unlock();
+          LeaseLock leases = context.getBean(LeaseLock.class);
+          SimpleLock shed = shedLock(leases, "lost-shed", HOUR, Duration.ZERO);
+          SimpleLock hourly = shedLock(leases, "lost-hourly", HOUR, HOUR);
+          Lock lock = new PaddockLockRegistry(leases, "app").obtain("lost-registry");
+          lock.lock();
+          flush();
+          assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
+          hourly.unlock();
+          shed.unlock();
 
-              SimpleLock overdue =
-                  shedLock(leases, "lost-overdue", Duration.ofMillis(50), Duration.ZERO);
-              await().until(() -> output.getAll().contains("lost-overdue"));
-              overdue.unlock();
-            });
+          SimpleLock overdue =
+              shedLock(leases, "lost-overdue", Duration.ofMillis(50), Duration.ZERO);
+          await().until(() -> output.getAll().contains("lost-overdue"));
+          overdue.unlock();
+        });
 
     for (String api : List.of("leased", "minimum", "shed", "hourly", "registry", "overdue")) {
       String name = "lost-" + api;

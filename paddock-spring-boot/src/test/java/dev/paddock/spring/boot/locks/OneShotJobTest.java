@@ -58,11 +58,10 @@ final class OneShotJobTest {
   void transactionThatKeepsALockClosesTheContext_shutdownDoesNotWaitForIt(CapturedOutput output) {
     LeasedApplication application = new LeasedApplication(Jobs.class);
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          application.getBean(Jobs.class).run(() -> {});
-          application.close();
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      application.getBean(Jobs.class).run(() -> {});
+      application.close();
+    });
 
     assertThat(output).doesNotContain(GAVE_UP_WAITING);
   }
@@ -73,12 +72,11 @@ final class OneShotJobTest {
     Thread closer = new Thread(application::close);
     AtomicReference<Lease> lease = new AtomicReference<>();
 
-    Instance.TRANSACTION.executeWithoutResult(
-        status -> {
-          application.getBean(Jobs.class).run(() -> lease.set(CurrentLease.get().orElseThrow()));
-          LeasedApplication.startAndAwaitWaitForCalls(closer);
-          assertThat(lease.get().extend()).isEqualTo(ExtensionOutcome.EXTENDED);
-        });
+    Instance.TRANSACTION.executeWithoutResult(status -> {
+      application.getBean(Jobs.class).run(() -> lease.set(CurrentLease.get().orElseThrow()));
+      LeasedApplication.startAndAwaitWaitForCalls(closer);
+      assertThat(lease.get().extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+    });
 
     closer.join();
   }

@@ -204,17 +204,16 @@ final class RetryableLeasedTest {
   }
 
   private void runInTransactions(Jobs bean) {
-    bean.transactional(
-        () -> {
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCompletion(int status) {
-                  committed.add(status == STATUS_COMMITTED);
-                }
-              });
-          failTwice();
-        });
+    bean.transactional(() -> {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+              committed.add(status == STATUS_COMMITTED);
+            }
+          });
+      failTwice();
+    });
   }
 
   @Test

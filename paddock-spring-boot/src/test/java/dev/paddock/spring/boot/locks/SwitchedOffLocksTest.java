@@ -49,23 +49,21 @@ final class SwitchedOffLocksTest {
   void paddockDisabled_failsTheStartupWithAdvice() {
     withoutPaddock
         .withPropertyValues("paddock.enabled=false")
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasMessageContainingAll(
-                        "Billing.holdsLock",
-                        "paddock.defaults.protection=off",
-                        "paddock.leases.enabled=false"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasMessageContainingAll(
+                    "Billing.holdsLock",
+                    "paddock.defaults.protection=off",
+                    "paddock.leases.enabled=false"));
   }
 
   @Test
   void autoConfigurationExcluded_failsTheStartup() {
-    withoutPaddock.run(
-        context ->
-            assertThat(context)
-                .getFailure()
-                .hasMessageContainingAll("is excluded", "Billing.holdsLock"));
+    withoutPaddock.run(context ->
+        assertThat(context)
+            .getFailure()
+            .hasMessageContainingAll("is excluded", "Billing.holdsLock"));
   }
 
   @ParameterizedTest
@@ -73,10 +71,9 @@ final class SwitchedOffLocksTest {
   void springTest_withPaddockExcludedOrDisabled_runsUnlocked(
       boolean enabled, CapturedOutput output) {
     assertRunsUnlocked(
-        withoutPaddock.withInitializer(
-            context ->
-                TestPropertySourceUtils.addInlinedPropertiesToEnvironment(
-                    context, "paddock.enabled=" + enabled)),
+        withoutPaddock.withInitializer(context ->
+            TestPropertySourceUtils.addInlinedPropertiesToEnvironment(
+                context, "paddock.enabled=" + enabled)),
         output);
   }
 

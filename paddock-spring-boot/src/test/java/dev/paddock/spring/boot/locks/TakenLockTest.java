@@ -136,13 +136,12 @@ final class TakenLockTest {
     List.of("order:2", "order:3", "report").forEach(name -> take(there, name));
     List<String> results = new ArrayList<>();
 
-    onScheduler(
-        () -> {
-          for (int id = 1; id <= 4; id++) {
-            results.add(env.await(orders.ship(id), LIMIT));
-          }
-          results.add(env.await(orders.report("north"), LIMIT));
-        });
+    onScheduler(() -> {
+      for (int id = 1; id <= 4; id++) {
+        results.add(env.await(orders.ship(id), LIMIT));
+      }
+      results.add(env.await(orders.report("north"), LIMIT));
+    });
 
     assertThat(results).containsExactly("shipped 1", null, null, "shipped 4", null);
     assertThat(output).containsOnlyOnce("ship(): skipped a call from a @Scheduled method");

@@ -89,11 +89,10 @@ final class TwoTransactionManagersTest {
 
   private Boolean isLockedAfter(Runnable call, PlatformTransactionManager manager) {
     return new TransactionTemplate(manager)
-        .execute(
-            status -> {
-              call.run();
-              return isLocked();
-            });
+        .execute(status -> {
+          call.run();
+          return isLocked();
+        });
   }
 
   private void assertOnlyTheNamedManagerKeepsTheLock(Runnable call) {

@@ -101,16 +101,15 @@ final class DropInManagerIT {
             "spring.cache.redis.cache-null-values=false",
             "paddock.caches.own.key-prefix=p:",
             "paddock.caches.own.time-to-live=1h")
-        .run(
-            context -> {
-              CacheManager manager = context.getBean(CacheManager.class);
-              manager.getCache("c").put(1, "a");
-              manager.getCache("c").get(2, () -> null);
-              manager.getCache("own").put(1, "a");
-              assertThat(ttl("app:c:1")).isBetween(35_800L, 36_000L);
-              assertThat(ttl("p:own:1")).isBetween(3_000L, 3_600L);
-              assertThat(manager.getCache("c").get(2)).isNull();
-            });
+        .run(context -> {
+          CacheManager manager = context.getBean(CacheManager.class);
+          manager.getCache("c").put(1, "a");
+          manager.getCache("c").get(2, () -> null);
+          manager.getCache("own").put(1, "a");
+          assertThat(ttl("app:c:1")).isBetween(35_800L, 36_000L);
+          assertThat(ttl("p:own:1")).isBetween(3_000L, 3_600L);
+          assertThat(manager.getCache("c").get(2)).isNull();
+        });
   }
 
   private static RedisCacheConfiguration serializingWith(RedisSerializer<?> serializer) {
@@ -125,29 +124,26 @@ final class DropInManagerIT {
         List.of(RedisSerializer.string(), RedisSerializer.byteArray())) {
       runner()
           .withBean(RedisCacheConfiguration.class, () -> serializingWith(serializer))
-          .run(
-              context ->
-                  assertThat(context)
-                      .getFailure()
-                      .rootCause()
-                      .hasMessageContainingAll(
-                          "The default RedisCacheConfiguration",
-                          "spring.cache.type=redis",
-                          "remove serializeValuesWith"));
+          .run(context ->
+              assertThat(context)
+                  .getFailure()
+                  .rootCause()
+                  .hasMessageContainingAll(
+                      "The default RedisCacheConfiguration",
+                      "spring.cache.type=redis",
+                      "remove serializeValuesWith"));
     }
   }
 
   @Test
   void serializerForOneCache_failsTheStartup_andTheMessageNamesTheCache() {
-    withManagerCustomizer(
-            builder ->
-                builder.withCacheConfiguration("cards", serializingWith(RedisSerializer.string())))
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .rootCause()
-                    .hasMessageContaining("of cache \"cards\" has a serializer"));
+    withManagerCustomizer(builder ->
+            builder.withCacheConfiguration("cards", serializingWith(RedisSerializer.string())))
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .rootCause()
+                .hasMessageContaining("of cache \"cards\" has a serializer"));
   }
 
   /** Uses a proxy, because the customizer's interface has moved in Spring Boot 4. */
@@ -222,38 +218,36 @@ final class DropInManagerIT {
             () ->
                 RedisCacheConfiguration.defaultCacheConfig()
                     .computePrefixWith(name -> TENANT.get()))
-        .run(
-            context -> {
-              Cache cache = context.getBean(CacheManager.class).getCache("c");
-              var engine = (dev.paddock.Cache<Object, Object>) cache.getNativeCache();
-              List<String> tenants = List.of("a", "b", "c", "kept");
-              for (String tenant : tenants) {
-                TENANT.set(tenant);
-                cache.put(1, tenant);
-                cache.get(2, () -> tenant);
-                engine.get(3, key -> tenant);
-                engine.refresh(4, (key, load) -> tenant).join();
-              }
-              TENANT.set("a");
-              cache.clear();
-              context
-                  .getBean(TransactionTemplate.class)
-                  .executeWithoutResult(
-                      status -> {
-                        for (String tenant : List.of("b", "c")) {
-                          TENANT.set(tenant);
-                          cache.clear();
-                        }
-                        TENANT.set("kept");
-                      });
-              for (String tenant : tenants) {
-                TENANT.set(tenant);
-                for (int key = 1; key <= 4; key++) {
-                  assertThat(cache.get(key, String.class))
-                      .isEqualTo(tenant.equals("kept") ? tenant : null);
+        .run(context -> {
+          Cache cache = context.getBean(CacheManager.class).getCache("c");
+          var engine = (dev.paddock.Cache<Object, Object>) cache.getNativeCache();
+          List<String> tenants = List.of("a", "b", "c", "kept");
+          for (String tenant : tenants) {
+            TENANT.set(tenant);
+            cache.put(1, tenant);
+            cache.get(2, () -> tenant);
+            engine.get(3, key -> tenant);
+            engine.refresh(4, (key, load) -> tenant).join();
+          }
+          TENANT.set("a");
+          cache.clear();
+          context
+              .getBean(TransactionTemplate.class)
+              .executeWithoutResult(status -> {
+                for (String tenant : List.of("b", "c")) {
+                  TENANT.set(tenant);
+                  cache.clear();
                 }
-              }
-            });
+                TENANT.set("kept");
+              });
+          for (String tenant : tenants) {
+            TENANT.set(tenant);
+            for (int key = 1; key <= 4; key++) {
+              assertThat(cache.get(key, String.class))
+                  .isEqualTo(tenant.equals("kept") ? tenant : null);
+            }
+          }
+        });
   }
 
   @Test
@@ -291,16 +285,15 @@ final class DropInManagerIT {
   @Test
   void cacheNamesWithColonsOrLongNames_doNotCollide() {
     runner()
-        .run(
-            context -> {
-              CacheManager manager = context.getBean(CacheManager.class);
-              manager.getCache("a").put("b:1", "outer");
-              for (String name : List.of("a:b", "x".repeat(150), "x".repeat(151))) {
-                assertThat(manager.getCache(name).getName()).isEqualTo(name);
-                assertThat(manager.getCache(name).<String>get(1, () -> name)).isEqualTo(name);
-              }
-              assertThat(manager.getCache("a").get("b:1", String.class)).isEqualTo("outer");
-            });
+        .run(context -> {
+          CacheManager manager = context.getBean(CacheManager.class);
+          manager.getCache("a").put("b:1", "outer");
+          for (String name : List.of("a:b", "x".repeat(150), "x".repeat(151))) {
+            assertThat(manager.getCache(name).getName()).isEqualTo(name);
+            assertThat(manager.getCache(name).<String>get(1, () -> name)).isEqualTo(name);
+          }
+          assertThat(manager.getCache("a").get("b:1", String.class)).isEqualTo("outer");
+        });
   }
 
   @Test
@@ -396,13 +389,12 @@ final class DropInManagerIT {
     withCache(
         runner(),
         cache -> {
-          assertThatThrownBy(
-                  () ->
-                      cache.get(
-                          1,
-                          () -> {
-                            throw new IOException("once");
-                          }))
+          assertThatThrownBy(() ->
+                  cache.get(
+                      1,
+                      () -> {
+                        throw new IOException("once");
+                      }))
               .hasCauseInstanceOf(IOException.class);
           assertThat(cache.<String>get(1, () -> cache.get(1, () -> "inner"))).isEqualTo("inner");
         });
@@ -411,20 +403,18 @@ final class DropInManagerIT {
   @Test
   void transaction_seesItsOwnEvictions_andWarnsThatLoadsAreNotCached(CapturedOutput log) {
     Contexts.withDatabase(runner())
-        .run(
-            context -> {
-              Cache cache = context.getBean(CacheManager.class).getCache("c");
-              cache.put(1L, "old");
-              TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
-              transaction.setName("Orders.place");
-              transaction.executeWithoutResult(
-                  status -> {
-                    cache.evict(1);
-                    assertThat(cache.<String>get(1L, () -> "new")).isEqualTo("new");
-                    cache.get(2, () -> "uncommitted");
-                  });
-              assertThat(cache.get(2)).isNull();
-            });
+        .run(context -> {
+          Cache cache = context.getBean(CacheManager.class).getCache("c");
+          cache.put(1L, "old");
+          TransactionTemplate transaction = context.getBean(TransactionTemplate.class);
+          transaction.setName("Orders.place");
+          transaction.executeWithoutResult(status -> {
+            cache.evict(1);
+            assertThat(cache.<String>get(1L, () -> "new")).isEqualTo("new");
+            cache.get(2, () -> "uncommitted");
+          });
+          assertThat(cache.get(2)).isNull();
+        });
     assertThat(log.getAll()).containsOnlyOnce("inside transaction Orders.place");
   }
 }

@@ -104,34 +104,31 @@ final class ErrorHandlerIT {
     Contexts.runner(redis.port())
         .withBean(Posts.class)
         .withUserConfiguration(Lenient.class)
-        .run(
-            context -> {
-              Posts posts = context.getBean(Posts.class);
-              assertThatThrownBy(() -> posts.find(-1)).hasMessage("no post -1");
-              assertThat(posts.loads()).as("calls of a method that fails").hasValue(1);
-              redis.close();
-              assertThat(posts.find(1)).isEqualTo("post 1");
-              assertThat(Lenient.ASKED).isEmpty();
-              assertThat(posts.save(1)).isEqualTo("saved 1");
-              posts.delete(1);
-              posts.deleteAll();
-              assertThat(Lenient.ASKED).containsExactly("put", "evict", "clear");
-            });
+        .run(context -> {
+          Posts posts = context.getBean(Posts.class);
+          assertThatThrownBy(() -> posts.find(-1)).hasMessage("no post -1");
+          assertThat(posts.loads()).as("calls of a method that fails").hasValue(1);
+          redis.close();
+          assertThat(posts.find(1)).isEqualTo("post 1");
+          assertThat(Lenient.ASKED).isEmpty();
+          assertThat(posts.save(1)).isEqualTo("saved 1");
+          posts.delete(1);
+          posts.deleteAll();
+          assertThat(Lenient.ASKED).containsExactly("put", "evict", "clear");
+        });
   }
 
   @Test
   void getWithCallable_inTwoApplications_loadsOnce() {
     try (RedisServerProcess redis = RedisServerProcess.start()) {
       Contexts.runner(redis.port())
-          .run(
-              here ->
-                  Contexts.runner(redis.port())
-                      .run(
-                          there ->
-                              loadTogether(
-                                  List.of(
-                                      here.getBean(CacheManager.class),
-                                      there.getBean(CacheManager.class)))));
+          .run(here ->
+              Contexts.runner(redis.port())
+                  .run(there ->
+                      loadTogether(
+                          List.of(
+                              here.getBean(CacheManager.class),
+                              there.getBean(CacheManager.class)))));
     }
   }
 
@@ -152,11 +149,10 @@ final class ErrorHandlerIT {
       for (int i = 0; i < callers; i++) {
         Cache cache = requireNonNull(managers.get(i % 2).getCache("byHand"));
         answers.add(
-            pool.submit(
-                () -> {
-                  asking.countDown();
-                  return cache.get("k", loader);
-                }));
+            pool.submit(() -> {
+              asking.countDown();
+              return cache.get("k", loader);
+            }));
       }
       assertThat(asking.await(60, TimeUnit.SECONDS)).isTrue();
       gate.complete(true);

@@ -98,12 +98,11 @@ final class ExistingApplicationIT {
     @Cacheable(cacheNames = "contexts", condition = "#p0 > 0")
     public Mono<String> context(int id) {
       loads.incrementAndGet();
-      return Mono.deferContextual(
-          context ->
-              Mono.just(
-                  context.getOrDefault("tenant", "none")
-                      + " "
-                      + Context.of(context).delete(ActiveLoad.class).size()));
+      return Mono.deferContextual(context ->
+          Mono.just(
+              context.getOrDefault("tenant", "none")
+                  + " "
+                  + Context.of(context).delete(ActiveLoad.class).size()));
     }
 
     @Cacheable("tenants")
@@ -126,12 +125,11 @@ final class ExistingApplicationIT {
 
   @Test
   void valueWithAFinalGetterOnlyCollection_onACacheHit_stillHasItsItems(CapturedOutput log) {
-    with(
-        methods -> {
-          methods.order("tea");
-          assertThat(methods.order("tea").getItems()).containsExactly("tea");
-          assertThat(methods.loads()).isEqualTo(1);
-        });
+    with(methods -> {
+      methods.order("tea");
+      assertThat(methods.order("tea").getItems()).containsExactly("tea");
+      assertThat(methods.loads()).isEqualTo(1);
+    });
     assertThat(log.getAll()).doesNotContain("a value of", "no effect");
   }
 
@@ -139,51 +137,48 @@ final class ExistingApplicationIT {
   void subclasses_onAHit_keepTheirClass(CapturedOutput log) {
     for (int instance = 0; instance < 2; instance++) {
       int loads = 1 - instance;
-      with(
-          methods -> {
-            assertThat(methods.order("gift")).isInstanceOf(Gift.class);
-            assertThat(methods.orders()).singleElement().isInstanceOf(Gift.class);
-            assertThat(methods.parcel().order()).isInstanceOf(Gift.class);
-            assertThat(methods.drawing()).isEqualTo(new Drawing(new Circle(1)));
-            assertThat(methods.loads()).isEqualTo(loads);
-          });
+      with(methods -> {
+        assertThat(methods.order("gift")).isInstanceOf(Gift.class);
+        assertThat(methods.orders()).singleElement().isInstanceOf(Gift.class);
+        assertThat(methods.parcel().order()).isInstanceOf(Gift.class);
+        assertThat(methods.drawing()).isEqualTo(new Drawing(new Circle(1)));
+        assertThat(methods.loads()).isEqualTo(loads);
+      });
     }
     assertThat(log.getAll()).doesNotContain("not stored", "counts as a miss");
   }
 
   @Test
   void optionalInAFuture_presentOrEmpty_isCached() {
-    with(
-        methods -> {
-          for (int i = 0; i < 2; i++) {
-            assertThat(methods.circle(1).join()).contains(new Circle(1));
-            assertThat(methods.circle(0).join()).isEmpty();
-          }
-          assertThat(methods.loads()).isEqualTo(2);
-        });
+    with(methods -> {
+      for (int i = 0; i < 2; i++) {
+        assertThat(methods.circle(1).join()).contains(new Circle(1));
+        assertThat(methods.circle(0).join()).isEmpty();
+      }
+      assertThat(methods.loads()).isEqualTo(2);
+    });
   }
 
   @Test
   void publishers_loadInTheContextOfTheirSubscriber_withoutItsTransaction() {
-    with(
-        methods -> {
-          Context tenant = Context.of("tenant", "a");
-          var unused = methods.context(1);
-          assertThat(
-                  methods
-                      .context(1)
-                      .contextWrite(TransactionContextManager.createTransactionContext())
-                      .contextWrite(tenant)
-                      .block())
-              .isEqualTo("a 1");
-          assertThat(methods.context(1).block()).isEqualTo("a 1");
-          assertThat(methods.loads()).isEqualTo(1);
-          assertThat(methods.tenants().contextWrite(tenant).blockLast()).isEqualTo("a");
+    with(methods -> {
+      Context tenant = Context.of("tenant", "a");
+      var unused = methods.context(1);
+      assertThat(
+              methods
+                  .context(1)
+                  .contextWrite(TransactionContextManager.createTransactionContext())
+                  .contextWrite(tenant)
+                  .block())
+          .isEqualTo("a 1");
+      assertThat(methods.context(1).block()).isEqualTo("a 1");
+      assertThat(methods.loads()).isEqualTo(1);
+      assertThat(methods.tenants().contextWrite(tenant).blockLast()).isEqualTo("a");
 
-          Mono<String> uncached = methods.context(0);
-          assertThat(uncached.contextWrite(tenant).block()).isEqualTo("a 1");
-          assertThat(uncached.block()).isEqualTo("none 0");
-        });
+      Mono<String> uncached = methods.context(0);
+      assertThat(uncached.contextWrite(tenant).block()).isEqualTo("a 1");
+      assertThat(uncached.block()).isEqualTo("none 0");
+    });
   }
 
   @Test

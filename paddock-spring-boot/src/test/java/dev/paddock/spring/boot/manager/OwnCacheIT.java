@@ -144,18 +144,17 @@ final class OwnCacheIT {
       loads.incrementAndGet();
       CompletableFuture<Post> result = new CompletableFuture<>();
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  if (id < 0) {
-                    result.completeExceptionally(new IOException("broken"));
-                  } else if (gate.await(30, TimeUnit.SECONDS)) {
-                    result.complete(new Post(id, "future"));
-                  }
-                } catch (InterruptedException e) {
-                  result.completeExceptionally(e);
-                }
-              });
+          new Thread(() -> {
+            try {
+              if (id < 0) {
+                result.completeExceptionally(new IOException("broken"));
+              } else if (gate.await(30, TimeUnit.SECONDS)) {
+                result.complete(new Post(id, "future"));
+              }
+            } catch (InterruptedException e) {
+              result.completeExceptionally(e);
+            }
+          });
       thread.setDaemon(true);
       thread.start();
       return result;
@@ -226,11 +225,10 @@ final class OwnCacheIT {
     Contexts.runner(redis().port())
         .withBean(Posts.class)
         .withBean("ofOne", KeyGenerator.class, () -> (target, method, arguments) -> arguments[0])
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              test.accept(context);
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          test.accept(context);
+        });
   }
 
   private static Cache cache(AssertableApplicationContext context, String name) {
@@ -250,14 +248,13 @@ final class OwnCacheIT {
       List<Future<T>> answers = new ArrayList<>();
       for (int i = 0; i < callers; i++) {
         answers.add(
-            pool.submit(
-                () -> {
-                  ready.countDown();
-                  if (!ready.await(30, TimeUnit.SECONDS)) {
-                    throw new IllegalStateException("not all are there");
-                  }
-                  return call.call();
-                }));
+            pool.submit(() -> {
+              ready.countDown();
+              if (!ready.await(30, TimeUnit.SECONDS)) {
+                throw new IllegalStateException("not all are there");
+              }
+              return call.call();
+            }));
       }
       assertThat(ready.await(30, TimeUnit.SECONDS)).isTrue();
       gate.countDown();
@@ -273,263 +270,245 @@ final class OwnCacheIT {
 
   @Test
   void cacheable_withAndWithoutSync_loadsOnceForManyCallers() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThat(unchecked(() -> together(20, posts, () -> posts.find(1))))
-              .containsOnly(new Post(1, "title 1"));
-          assertThat(posts.loads()).hasValue(1);
-          assertThat(unchecked(() -> together(20, posts, () -> posts.findSync(2))))
-              .containsOnly(new Post(2, "title 2"));
-          assertThat(posts.loads()).hasValue(2);
-          assertThat(redis().console().text("GET", "posts:1")).contains("\"title 1\"");
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThat(unchecked(() -> together(20, posts, () -> posts.find(1))))
+          .containsOnly(new Post(1, "title 1"));
+      assertThat(posts.loads()).hasValue(1);
+      assertThat(unchecked(() -> together(20, posts, () -> posts.findSync(2))))
+          .containsOnly(new Post(2, "title 2"));
+      assertThat(posts.loads()).hasValue(2);
+      assertThat(redis().console().text("GET", "posts:1")).contains("\"title 1\"");
+    });
   }
 
   @Test
   void futures_ofManyCallers_loadOnce() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThat(unchecked(() -> together(20, posts, () -> posts.future(1).get())))
-              .containsOnly(new Post(1, "future"));
-          assertThat(posts.loads()).hasValue(1);
-          assertThatThrownBy(() -> posts.future(-1).join())
-              .isInstanceOf(CompletionException.class)
-              .hasRootCauseInstanceOf(IOException.class);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThat(unchecked(() -> together(20, posts, () -> posts.future(1).get())))
+          .containsOnly(new Post(1, "future"));
+      assertThat(posts.loads()).hasValue(1);
+      assertThatThrownBy(() -> posts.future(-1).join())
+          .isInstanceOf(CompletionException.class)
+          .hasRootCauseInstanceOf(IOException.class);
+    });
   }
 
   @Test
   void monosAndFluxes_ofManyCallers_loadOnce() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThat(unchecked(() -> together(20, posts, () -> posts.mono(1).block())))
-              .containsOnly(new Post(1, "future"));
-          assertThat(posts.loads()).hasValue(1);
-          assertThat(posts.flux(3).collectList().block()).hasSize(3);
-          assertThat(posts.flux(3).collectList().block()).hasSize(3).contains(new Post(2, "flux"));
-          assertThat(posts.loads()).hasValue(2);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThat(unchecked(() -> together(20, posts, () -> posts.mono(1).block())))
+          .containsOnly(new Post(1, "future"));
+      assertThat(posts.loads()).hasValue(1);
+      assertThat(posts.flux(3).collectList().block()).hasSize(3);
+      assertThat(posts.flux(3).collectList().block()).hasSize(3).contains(new Post(2, "flux"));
+      assertThat(posts.loads()).hasValue(2);
+    });
   }
 
   @Test
   void nullAndEmptyOptional_areCached() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThat(posts.find(-1)).isNull();
-          assertThat(posts.find(-1)).isNull();
-          assertThat(posts.loads()).hasValue(1);
-          assertThat(posts.findOptional(-1)).isEmpty();
-          assertThat(posts.findOptional(-1)).isEmpty();
-          assertThat(posts.loads()).hasValue(2);
-          assertThat(posts.findOptional(3)).contains(new Post(3, "title 3"));
-          assertThat(posts.findOptional(3)).contains(new Post(3, "title 3"));
-          assertThat(posts.loads()).hasValue(3);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThat(posts.find(-1)).isNull();
+      assertThat(posts.find(-1)).isNull();
+      assertThat(posts.loads()).hasValue(1);
+      assertThat(posts.findOptional(-1)).isEmpty();
+      assertThat(posts.findOptional(-1)).isEmpty();
+      assertThat(posts.loads()).hasValue(2);
+      assertThat(posts.findOptional(3)).contains(new Post(3, "title 3"));
+      assertThat(posts.findOptional(3)).contains(new Post(3, "title 3"));
+      assertThat(posts.loads()).hasValue(3);
+    });
   }
 
   @Test
   void keyExpressionsConditionsAndKeyGenerators_areHonored() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          posts.findLike(new Post(5, ""));
-          posts.findLike(new Post(5, ""));
-          assertThat(posts.loads()).as("the condition says no").hasValue(2);
-          posts.findLike(new Post(50, ""));
-          posts.findLike(new Post(50, "other"));
-          assertThat(posts.loads()).hasValue(3);
-          posts.findByGenerated(7, "a");
-          posts.findByGenerated(7, "b");
-          assertThat(posts.loads()).hasValue(4);
-          assertThat(posts.list("eu", 2)).hasSize(2);
-          assertThat(posts.list("eu", 2)).hasSize(2);
-          assertThat(posts.loads()).hasValue(6);
-          assertThat(
-                  redis()
-                      .console()
-                      .command("EXISTS", "lists:(eu,2)", "conditions:50", "generated:7"))
-              .isEqualTo(3L);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      posts.findLike(new Post(5, ""));
+      posts.findLike(new Post(5, ""));
+      assertThat(posts.loads()).as("the condition says no").hasValue(2);
+      posts.findLike(new Post(50, ""));
+      posts.findLike(new Post(50, "other"));
+      assertThat(posts.loads()).hasValue(3);
+      posts.findByGenerated(7, "a");
+      posts.findByGenerated(7, "b");
+      assertThat(posts.loads()).hasValue(4);
+      assertThat(posts.list("eu", 2)).hasSize(2);
+      assertThat(posts.list("eu", 2)).hasSize(2);
+      assertThat(posts.loads()).hasValue(6);
+      assertThat(
+              redis().console().command("EXISTS", "lists:(eu,2)", "conditions:50", "generated:7"))
+          .isEqualTo(3L);
+    });
   }
 
   @Test
   void cachePut_replacesTheCachedValue_andCacheEvictMakesTheNextCallReload() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          posts.find(1);
-          posts.save(new Post(1, "saved"));
-          assertThat(posts.find(1)).isEqualTo(new Post(1, "saved"));
-          assertThat(posts.loads()).hasValue(1);
-          posts.delete(1);
-          assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
-          assertThat(posts.loads()).hasValue(2);
-          assertThatThrownBy(() -> posts.deleteAndFail(1)).hasMessage("after the eviction");
-          posts.find(1);
-          assertThat(posts.loads()).hasValue(3);
-          posts.findOptional(1);
-          posts.deleteEverywhere(1);
-          posts.find(1);
-          posts.findOptional(1);
-          assertThat(posts.loads()).hasValue(6);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      posts.find(1);
+      posts.save(new Post(1, "saved"));
+      assertThat(posts.find(1)).isEqualTo(new Post(1, "saved"));
+      assertThat(posts.loads()).hasValue(1);
+      posts.delete(1);
+      assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
+      assertThat(posts.loads()).hasValue(2);
+      assertThatThrownBy(() -> posts.deleteAndFail(1)).hasMessage("after the eviction");
+      posts.find(1);
+      assertThat(posts.loads()).hasValue(3);
+      posts.findOptional(1);
+      posts.deleteEverywhere(1);
+      posts.find(1);
+      posts.findOptional(1);
+      assertThat(posts.loads()).hasValue(6);
+    });
   }
 
   @Test
   void evictAllEntries_causesMissesImmediatelyInThisInstance_andEventuallyInOthers() {
-    run(
-        here ->
-            run(
-                there -> {
-                  Posts posts = here.getBean(Posts.class);
-                  posts.find(1);
-                  posts.find(2);
-                  Posts others = there.getBean(Posts.class);
-                  others.find(1);
-                  assertThat(others.loads()).hasValue(0);
-                  posts.deleteAll();
-                  posts.find(1);
-                  posts.find(2);
-                  assertThat(posts.loads()).hasValue(4);
-                  cache(here, "posts").put(3L, new Post(3, "stays"));
-                  assertThat(cache(here, "posts").invalidate()).isFalse();
-                  assertThat(cache(here, "posts").get(3L)).isNull();
-                  await()
-                      .atMost(Duration.ofSeconds(30))
-                      .untilAsserted(() -> assertThat(cache(there, "posts").get(3L)).isNull());
-                }));
+    run(here ->
+        run(there -> {
+          Posts posts = here.getBean(Posts.class);
+          posts.find(1);
+          posts.find(2);
+          Posts others = there.getBean(Posts.class);
+          others.find(1);
+          assertThat(others.loads()).hasValue(0);
+          posts.deleteAll();
+          posts.find(1);
+          posts.find(2);
+          assertThat(posts.loads()).hasValue(4);
+          cache(here, "posts").put(3L, new Post(3, "stays"));
+          assertThat(cache(here, "posts").invalidate()).isFalse();
+          assertThat(cache(here, "posts").get(3L)).isNull();
+          await()
+              .atMost(Duration.ofSeconds(30))
+              .untilAsserted(() -> assertThat(cache(there, "posts").get(3L)).isNull());
+        }));
   }
 
   @Test
   void meterRegistryBean_receivesPaddocksMeters() {
     Contexts.runner(redis().port())
         .withBean(MeterRegistry.class, SimpleMeterRegistry::new)
-        .run(
-            context -> {
-              assertThat(context).hasSingleBean(PaddockMetrics.class);
-              cache(context, "posts").<String>get("k", () -> "loaded");
-              assertThat(context.getBean(MeterRegistry.class).getMeters())
-                  .anyMatch(
-                      meter ->
-                          meter.getId().getName().startsWith("paddock.")
-                              && "posts".equals(meter.getId().getTag("cache")));
-            });
+        .run(context -> {
+          assertThat(context).hasSingleBean(PaddockMetrics.class);
+          cache(context, "posts").<String>get("k", () -> "loaded");
+          assertThat(context.getBean(MeterRegistry.class).getMeters())
+              .anyMatch(meter ->
+                  meter.getId().getName().startsWith("paddock.")
+                      && "posts".equals(meter.getId().getTag("cache")));
+        });
   }
 
   @Test
   void twoValueTypes_inOneCache_keepTheirTypes() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          posts.post(1);
-          posts.author("Ada");
-          assertThat(posts.post(1)).isEqualTo(new Post(1, "title 1"));
-          assertThat(posts.author("Ada")).isEqualTo(new Author("Ada"));
-          assertThat(posts.loads()).hasValue(2);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      posts.post(1);
+      posts.author("Ada");
+      assertThat(posts.post(1)).isEqualTo(new Post(1, "title 1"));
+      assertThat(posts.author("Ada")).isEqualTo(new Author("Ada"));
+      assertThat(posts.loads()).hasValue(2);
+    });
   }
 
   @Test
   void storedValueOfAnUndeclaredType_isAMiss() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          cache(context, "posts").put(1L, "a text");
-          assertThat(cache(context, "posts").get(1L, String.class)).isEqualTo("a text");
-          cache(context, "twoTypes").put(1L, new Author("Ada"));
-          redis()
-              .console()
-              .command(
-                  "SET", "posts:1", requireNonNull(redis().console().command("GET", "twoTypes:1")));
-          assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
-          assertThat(posts.loads()).hasValue(1);
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      cache(context, "posts").put(1L, "a text");
+      assertThat(cache(context, "posts").get(1L, String.class)).isEqualTo("a text");
+      cache(context, "twoTypes").put(1L, new Author("Ada"));
+      redis()
+          .console()
+          .command(
+              "SET", "posts:1", requireNonNull(redis().console().command("GET", "twoTypes:1")));
+      assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
+      assertThat(posts.loads()).hasValue(1);
+    });
   }
 
   @Test
   void valuesOfSpringDataRedis_underTheSameKey_areMisses() {
-    run(
-        context -> {
-          RedisCacheManager other =
-              RedisCacheManager.builder(context.getBean(RedisConnectionFactory.class))
-                  .cacheDefaults(
-                      RedisCacheConfiguration.defaultCacheConfig()
-                          .computePrefixWith(name -> name + ":"))
-                  .build();
-          other.afterPropertiesSet();
-          requireNonNull(other.getCache("posts")).put(1L, "by RedisCacheManager");
-          requireNonNull(other.getCache("posts")).put(2L, null);
-          // Spring Data Redis 4 returns from put before the server has the value.
-          await()
-              .atMost(Duration.ofSeconds(30))
-              .until(() -> redis().console().text("EXISTS", "posts:1", "posts:2").equals("2"));
-          Posts posts = context.getBean(Posts.class);
-          assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
-          assertThat(posts.find(2)).isEqualTo(new Post(2, "title 2"));
-          posts.find(1);
-          posts.find(2);
-          assertThat(posts.loads()).hasValue(2);
-          assertThat(cache(context, "posts").get(1L)).isNotNull();
-        });
+    run(context -> {
+      RedisCacheManager other =
+          RedisCacheManager.builder(context.getBean(RedisConnectionFactory.class))
+              .cacheDefaults(
+                  RedisCacheConfiguration.defaultCacheConfig()
+                      .computePrefixWith(name -> name + ":"))
+              .build();
+      other.afterPropertiesSet();
+      requireNonNull(other.getCache("posts")).put(1L, "by RedisCacheManager");
+      requireNonNull(other.getCache("posts")).put(2L, null);
+      // Spring Data Redis 4 returns from put before the server has the value.
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(() -> redis().console().text("EXISTS", "posts:1", "posts:2").equals("2"));
+      Posts posts = context.getBean(Posts.class);
+      assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
+      assertThat(posts.find(2)).isEqualTo(new Post(2, "title 2"));
+      posts.find(1);
+      posts.find(2);
+      assertThat(posts.loads()).hasValue(2);
+      assertThat(cache(context, "posts").get(1L)).isNotNull();
+    });
   }
 
   @Test
   void exceptions_ofMethods_reachTheirCallersAsTheyAre() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThatThrownBy(() -> posts.broken(1))
-              .isInstanceOf(IOException.class)
-              .hasMessage("broken 1");
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThatThrownBy(() -> posts.broken(1))
+          .isInstanceOf(IOException.class)
+          .hasMessage("broken 1");
 
-          assertThat(posts.loads()).hasValue(1);
-          assertThatThrownBy(
-                  () ->
-                      cache(context, "posts")
-                          .get(
-                              9L,
-                              () -> {
-                                throw new IOException("by hand");
-                              }))
-              .isInstanceOf(Cache.ValueRetrievalException.class)
-              .cause()
-              .isInstanceOf(IOException.class)
-              .hasMessage("by hand");
-        });
+      assertThat(posts.loads()).hasValue(1);
+      assertThatThrownBy(() ->
+              cache(context, "posts")
+                  .get(
+                      9L,
+                      () -> {
+                        throw new IOException("by hand");
+                      }))
+          .isInstanceOf(Cache.ValueRetrievalException.class)
+          .cause()
+          .isInstanceOf(IOException.class)
+          .hasMessage("by hand");
+    });
   }
 
   @Test
   void getPutPutIfAbsentEvictAndRetrieve_returnWhatSpringsCacheInterfaceSpecifies() {
-    run(
-        context -> {
-          Cache cache = cache(context, "posts");
-          assertThat(cache.getName()).isEqualTo("posts");
-          assertThat(cache.getNativeCache()).isInstanceOf(dev.paddock.Cache.class);
-          assertThat(cache.get("k")).isNull();
-          assertThat(requireNonNull(cache.retrieve("k")).join()).isNull();
-          cache.put("k", null);
-          assertThat(requireNonNull(cache.get("k")).get()).isNull();
-          assertThat(requireNonNull(cache.retrieve("k")).join())
-              .isInstanceOfSatisfying(
-                  Cache.ValueWrapper.class, wrapper -> assertThat(wrapper.get()).isNull());
-          assertThat(cache.evictIfPresent("k")).isTrue();
-          assertThat(cache.evictIfPresent("k")).isFalse();
-          assertThat(cache.putIfAbsent("k", "first")).isNull();
-          assertThat(requireNonNull(cache.putIfAbsent("k", "second")).get()).isEqualTo("first");
-          assertThat(cache.get("k", String.class)).isEqualTo("first");
-          assertThatThrownBy(() -> cache.get("k", Long.class))
-              .isInstanceOf(IllegalStateException.class);
-          assertThat(cache.<String>get("k", () -> "loaded")).isEqualTo("first");
-          cache.evict("k");
-          assertThat(cache.retrieve("k", () -> CompletableFuture.completedFuture("async")).join())
-              .isEqualTo("async");
-          assertThat(cache.get("k", String.class)).isEqualTo("async");
-          assertThat(context.getBean(CacheManager.class).getCacheNames()).contains("posts");
-        });
+    run(context -> {
+      Cache cache = cache(context, "posts");
+      assertThat(cache.getName()).isEqualTo("posts");
+      assertThat(cache.getNativeCache()).isInstanceOf(dev.paddock.Cache.class);
+      assertThat(cache.get("k")).isNull();
+      assertThat(requireNonNull(cache.retrieve("k")).join()).isNull();
+      cache.put("k", null);
+      assertThat(requireNonNull(cache.get("k")).get()).isNull();
+      assertThat(requireNonNull(cache.retrieve("k")).join())
+          .isInstanceOfSatisfying(
+              Cache.ValueWrapper.class, wrapper -> assertThat(wrapper.get()).isNull());
+      assertThat(cache.evictIfPresent("k")).isTrue();
+      assertThat(cache.evictIfPresent("k")).isFalse();
+      assertThat(cache.putIfAbsent("k", "first")).isNull();
+      assertThat(requireNonNull(cache.putIfAbsent("k", "second")).get()).isEqualTo("first");
+      assertThat(cache.get("k", String.class)).isEqualTo("first");
+      assertThatThrownBy(() -> cache.get("k", Long.class))
+          .isInstanceOf(IllegalStateException.class);
+      assertThat(cache.<String>get("k", () -> "loaded")).isEqualTo("first");
+      cache.evict("k");
+      assertThat(cache.retrieve("k", () -> CompletableFuture.completedFuture("async")).join())
+          .isEqualTo("async");
+      assertThat(cache.get("k", String.class)).isEqualTo("async");
+      assertThat(context.getBean(CacheManager.class).getCacheNames()).contains("posts");
+    });
   }
 
   @Test
@@ -539,31 +518,28 @@ final class OwnCacheIT {
         .withBean(Posts.class)
         .withBean("ofOne", KeyGenerator.class, () -> (target, method, arguments) -> arguments[0])
         .withPropertyValues("paddock.command-timeout=300ms")
-        .run(
-            context -> {
-              Posts posts = context.getBean(Posts.class);
-              posts.find(1);
-              other.close();
-              assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
-              assertThat(cache(context, "posts").get(77L)).isNull();
-              assertThatThrownBy(() -> posts.delete(1))
-                  .isInstanceOf(dev.paddock.StoreException.class);
-            });
+        .run(context -> {
+          Posts posts = context.getBean(Posts.class);
+          posts.find(1);
+          other.close();
+          assertThat(posts.find(1)).isEqualTo(new Post(1, "title 1"));
+          assertThat(cache(context, "posts").get(77L)).isNull();
+          assertThatThrownBy(() -> posts.delete(1)).isInstanceOf(dev.paddock.StoreException.class);
+        });
   }
 
   @Test
   void methodWithUnless_cachesOnlyResultsNotExcluded_andIsNotListedAsUnprotected() {
-    run(
-        context -> {
-          Posts posts = context.getBean(Posts.class);
-          assertThat(posts.findUnless(-1)).isNull();
-          assertThat(posts.findUnless(-1)).isNull();
-          posts.findUnless(1);
-          posts.findUnless(1);
-          assertThat(posts.loads()).hasValue(3);
-          assertThat(context.getBean(ProtectionContext.class).summary().describe())
-              .containsEntry("unprotectedMethods", Map.of());
-        });
+    run(context -> {
+      Posts posts = context.getBean(Posts.class);
+      assertThat(posts.findUnless(-1)).isNull();
+      assertThat(posts.findUnless(-1)).isNull();
+      posts.findUnless(1);
+      posts.findUnless(1);
+      assertThat(posts.loads()).hasValue(3);
+      assertThat(context.getBean(ProtectionContext.class).summary().describe())
+          .containsEntry("unprotectedMethods", Map.of());
+    });
   }
 
   private static <T> T unchecked(Callable<T> call) {

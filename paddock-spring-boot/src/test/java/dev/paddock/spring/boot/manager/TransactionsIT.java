@@ -116,15 +116,14 @@ final class TransactionsIT {
             DataSource.class,
             () -> new DriverManagerDataSource("jdbc:h2:mem:accounts;DB_CLOSE_DELAY=-1"))
         .withBean(Accounts.class)
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
-              jdbc.execute("DROP TABLE IF EXISTS account");
-              jdbc.execute("CREATE TABLE account (id BIGINT PRIMARY KEY, balance INT)");
-              jdbc.update("INSERT INTO account VALUES (1, 100), (2, 200)");
-              test.accept(context);
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
+          jdbc.execute("DROP TABLE IF EXISTS account");
+          jdbc.execute("CREATE TABLE account (id BIGINT PRIMARY KEY, balance INT)");
+          jdbc.update("INSERT INTO account VALUES (1, 100), (2, 200)");
+          test.accept(context);
+        });
   }
 
   private static Accounts accounts(ApplicationContext context) {
@@ -141,178 +140,158 @@ final class TransactionsIT {
 
   @Test
   void eviction_insideATransaction_happensAfterTheCommit() {
-    run(
-        context -> {
-          assertThat(accounts(context).balance(1)).isEqualTo(100);
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    accounts(context).set(1, 50);
-                    assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(1L);
-                    assertThat(accounts(context).balance(1)).as("its own write").isEqualTo(50);
-                  });
-          assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
-          assertThat(accounts(context).balance(1)).isEqualTo(50);
-        });
+    run(context -> {
+      assertThat(accounts(context).balance(1)).isEqualTo(100);
+      transaction(context)
+          .executeWithoutResult(status -> {
+            accounts(context).set(1, 50);
+            assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(1L);
+            assertThat(accounts(context).balance(1)).as("its own write").isEqualTo(50);
+          });
+      assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
+      assertThat(accounts(context).balance(1)).isEqualTo(50);
+    });
   }
 
   @Test
   void eviction_ofATransactionThatIsRolledBack_doesNotHappenAndNothingOfItIsStored() {
-    run(
-        context -> {
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    accounts(context).set(1, 50);
-                    assertThat(accounts(context).balance(1)).isEqualTo(50);
-                    status.setRollbackOnly();
-                  });
-          assertThat(cache(context).get(1L)).isNull();
-          assertThat(accounts(context).balance(1)).isEqualTo(100);
-        });
+    run(context -> {
+      transaction(context)
+          .executeWithoutResult(status -> {
+            accounts(context).set(1, 50);
+            assertThat(accounts(context).balance(1)).isEqualTo(50);
+            status.setRollbackOnly();
+          });
+      assertThat(cache(context).get(1L)).isNull();
+      assertThat(accounts(context).balance(1)).isEqualTo(100);
+    });
   }
 
   @Test
   void miss_insideATransactionThatMayHaveWritten_isLoadedAndNotStored() {
-    run(
-        context -> {
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    accounts(context).setBehindTheCache(1, 7);
-                    assertThat(accounts(context).balance(1)).isEqualTo(7);
-                    status.setRollbackOnly();
-                  });
-          assertThat(cache(context).get(1L)).isNull();
-          assertThat(accounts(context).balance(1)).isEqualTo(100);
-        });
+    run(context -> {
+      transaction(context)
+          .executeWithoutResult(status -> {
+            accounts(context).setBehindTheCache(1, 7);
+            assertThat(accounts(context).balance(1)).isEqualTo(7);
+            status.setRollbackOnly();
+          });
+      assertThat(cache(context).get(1L)).isNull();
+      assertThat(accounts(context).balance(1)).isEqualTo(100);
+    });
   }
 
   @ParameterizedTest
   @ValueSource(
       ints = {TransactionDefinition.PROPAGATION_REQUIRED, TransactionDefinition.PROPAGATION_NEVER})
   void exceptionThrownBeforeReturningAFutureOrPublisher_failsThatResult(int propagation) {
-    run(
-        context -> {
-          Accounts accounts = accounts(context);
-          TransactionTemplate around = transaction(context);
-          around.setPropagationBehavior(propagation);
-          around.executeWithoutResult(
-              status ->
-                  assertThat(
-                          List.<CompletableFuture<?>>of(
-                              accounts.refusedFuture(3),
-                              accounts.refusedMono(3).toFuture(),
-                              accounts.refusedFlux(3).next().toFuture()))
-                      .allSatisfy(
-                          answer ->
-                              assertThatThrownBy(answer::join)
-                                  .cause()
-                                  .isExactlyInstanceOf(IllegalArgumentException.class)
-                                  .hasMessage("no account 3")));
-        });
+    run(context -> {
+      Accounts accounts = accounts(context);
+      TransactionTemplate around = transaction(context);
+      around.setPropagationBehavior(propagation);
+      around.executeWithoutResult(status ->
+          assertThat(
+                  List.<CompletableFuture<?>>of(
+                      accounts.refusedFuture(3),
+                      accounts.refusedMono(3).toFuture(),
+                      accounts.refusedFlux(3).next().toFuture()))
+              .allSatisfy(answer ->
+                  assertThatThrownBy(answer::join)
+                      .cause()
+                      .isExactlyInstanceOf(IllegalArgumentException.class)
+                      .hasMessage("no account 3")));
+    });
   }
 
   @Test
   void hit_insideATransaction_isServed() {
-    run(
-        context -> {
-          accounts(context).balance(1);
-          transaction(context).executeWithoutResult(status -> accounts(context).balance(1));
-          assertThat(accounts(context).loads()).isEqualTo(1);
-        });
+    run(context -> {
+      accounts(context).balance(1);
+      transaction(context).executeWithoutResult(status -> accounts(context).balance(1));
+      assertThat(accounts(context).loads()).isEqualTo(1);
+    });
   }
 
   @Test
   void miss_insideAReadOnlyTransactionThatReadsCommittedData_isStored() {
-    run(
-        context -> {
-          TransactionTemplate readOnly = transaction(context);
-          readOnly.setReadOnly(true);
-          readOnly.executeWithoutResult(status -> accounts(context).balance(1));
-          assertThat(cache(context).get(1L)).isNotNull();
-        });
+    run(context -> {
+      TransactionTemplate readOnly = transaction(context);
+      readOnly.setReadOnly(true);
+      readOnly.executeWithoutResult(status -> accounts(context).balance(1));
+      assertThat(cache(context).get(1L)).isNotNull();
+    });
   }
 
   @Test
   void miss_insideARepeatableReadTransaction_isNotStored() {
-    run(
-        context -> {
-          TransactionTemplate snapshot = transaction(context);
-          snapshot.setReadOnly(true);
-          snapshot.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
-          snapshot.executeWithoutResult(status -> accounts(context).balance(1));
-          assertThat(cache(context).get(1L)).isNull();
-        });
+    run(context -> {
+      TransactionTemplate snapshot = transaction(context);
+      snapshot.setReadOnly(true);
+      snapshot.setIsolationLevel(TransactionDefinition.ISOLATION_REPEATABLE_READ);
+      snapshot.executeWithoutResult(status -> accounts(context).balance(1));
+      assertThat(cache(context).get(1L)).isNull();
+    });
   }
 
   @Test
   void miss_ofAMethodThatBeginsItsOwnTransaction_isStored() {
-    run(
-        context -> {
-          assertThat(accounts(context).balanceInOwnTransaction(2)).isEqualTo(200);
-          assertThat(cache(context).get(2L)).isNotNull();
-        });
+    run(context -> {
+      assertThat(accounts(context).balanceInOwnTransaction(2)).isEqualTo(200);
+      assertThat(cache(context).get(2L)).isNotNull();
+    });
   }
 
   @Test
   void directPut_insideATransaction_isStoredOnlyAfterTheCommit() {
-    run(
-        context -> {
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    cache(context).put(1L, 1);
-                    assertThat(cache(context).get(1L)).isNull();
-                    cache(context).put(1L, 2);
-                  });
-          assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    cache(context).put(1L, 3);
-                    status.setRollbackOnly();
-                  });
-          assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
-        });
+    run(context -> {
+      transaction(context)
+          .executeWithoutResult(status -> {
+            cache(context).put(1L, 1);
+            assertThat(cache(context).get(1L)).isNull();
+            cache(context).put(1L, 2);
+          });
+      assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
+      transaction(context)
+          .executeWithoutResult(status -> {
+            cache(context).put(1L, 3);
+            status.setRollbackOnly();
+          });
+      assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
+    });
   }
 
   @Test
   void evictIfPresent_insideATransaction_evictsImmediatelyAndAgainAfterCommit() {
-    run(
-        context -> {
-          accounts(context).balance(1);
-          transaction(context)
-              .executeWithoutResult(
-                  status -> {
-                    assertThat(cache(context).evictIfPresent(1L)).isTrue();
-                    assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
-                    TransactionTemplate other = transaction(context);
-                    other.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-                    other.executeWithoutResult(none -> accounts(context).balance(1));
-                    assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(1L);
-                  });
-          assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
-        });
+    run(context -> {
+      accounts(context).balance(1);
+      transaction(context)
+          .executeWithoutResult(status -> {
+            assertThat(cache(context).evictIfPresent(1L)).isTrue();
+            assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
+            TransactionTemplate other = transaction(context);
+            other.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+            other.executeWithoutResult(none -> accounts(context).balance(1));
+            assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(1L);
+          });
+      assertThat(redis().console().command("EXISTS", "balances:1")).isEqualTo(0L);
+    });
   }
 
   @Test
   void eviction_inAnAfterCommitCallback_isNotLost() {
-    run(
-        context -> {
-          accounts(context).balance(1);
-          transaction(context)
-              .executeWithoutResult(
-                  status ->
-                      TransactionSynchronizationManager.registerSynchronization(
-                          new TransactionSynchronization() {
-                            @Override
-                            public void afterCommit() {
-                              cache(context).evict(1L);
-                            }
-                          }));
-          assertThat(cache(context).get(1L)).isNull();
-        });
+    run(context -> {
+      accounts(context).balance(1);
+      transaction(context)
+          .executeWithoutResult(status ->
+              TransactionSynchronizationManager.registerSynchronization(
+                  new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                      cache(context).evict(1L);
+                    }
+                  }));
+      assertThat(cache(context).get(1L)).isNull();
+    });
   }
 
   @Test
@@ -324,22 +303,18 @@ final class TransactionsIT {
               DataSource.class,
               () -> new DriverManagerDataSource("jdbc:h2:mem:failing;DB_CLOSE_DELAY=-1"))
           .withPropertyValues("paddock.command-timeout=300ms")
-          .run(
-              context -> {
-                Cache cache =
-                    requireNonNull(context.getBean(CacheManager.class).getCache("balances"));
-                assertThatThrownBy(
-                        () ->
-                            transaction(context)
-                                .executeWithoutResult(
-                                    status -> {
-                                      cache.evict(1L);
-                                      cache.evict(2L);
-                                      other.kill();
-                                    }))
-                    .isInstanceOf(dev.paddock.StoreException.class)
-                    .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
-              });
+          .run(context -> {
+            Cache cache = requireNonNull(context.getBean(CacheManager.class).getCache("balances"));
+            assertThatThrownBy(() ->
+                    transaction(context)
+                        .executeWithoutResult(status -> {
+                          cache.evict(1L);
+                          cache.evict(2L);
+                          other.kill();
+                        }))
+                .isInstanceOf(dev.paddock.StoreException.class)
+                .satisfies(failure -> assertThat(failure.getSuppressed()).hasSize(1));
+          });
     } finally {
       other.close();
     }

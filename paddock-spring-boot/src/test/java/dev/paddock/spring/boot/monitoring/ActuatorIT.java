@@ -178,10 +178,8 @@ final class ActuatorIT {
         CompletableFuture.supplyAsync(() -> cache("posts").get(-1L, key -> source.join()));
     await()
         .atMost(LONG)
-        .untilAsserted(
-            () ->
-                assertThat(ask("GET", "/health/paddock").at("details", "overdueLoads"))
-                    .isEqualTo(1));
+        .untilAsserted(() ->
+            assertThat(ask("GET", "/health/paddock").at("details", "overdueLoads")).isEqualTo(1));
     assertThat(ask("GET", "/health/paddock").at("status")).isEqualTo("DEGRADED");
     assertThat(ask("GET", "/paddock/posts").at("now", "overdueLoads")).isEqualTo(1);
     assertThat(ask("GET", "/paddock/routes").at("now", "overdueLoads")).isEqualTo(0);
@@ -229,20 +227,17 @@ final class ActuatorIT {
         redis.pause();
         await()
             .atMost(LONG)
-            .untilAsserted(
-                () -> {
-                  assertThat(there.getBean(Posts.class).find(1)).isEqualTo("post 1");
-                  assertThat(ask(there, "GET", "/health/paddock").at("status"))
-                      .isEqualTo("DEGRADED");
-                });
+            .untilAsserted(() -> {
+              assertThat(there.getBean(Posts.class).find(1)).isEqualTo("post 1");
+              assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("DEGRADED");
+            });
         assertThat(ask(there, "GET", "/health").status()).isEqualTo(200);
         assertThat(ask(there, "DELETE", "/paddock/posts?key=1").status()).isEqualTo(503);
         redis.resume();
         await()
             .atMost(LONG)
-            .untilAsserted(
-                () ->
-                    assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("UP"));
+            .untilAsserted(() ->
+                assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("UP"));
         redis.stop();
         assertThat(there.getBean(Posts.class).find(2)).isEqualTo("post 2");
         assertThat(ask(there, "GET", "/health/paddock").at("status")).isEqualTo("DEGRADED");

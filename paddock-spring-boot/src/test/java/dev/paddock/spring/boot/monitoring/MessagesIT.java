@@ -258,24 +258,21 @@ final class MessagesIT {
             .withPropertyValues(ADOPTED)
             .withUserConfiguration(Instance.Setup.class);
 
-    runner.run(
-        context ->
-            assertThat(afterAFailedRead(context.getSourceApplicationContext()))
-                .contains("spring.data.redis.timeout=2s"));
+    runner.run(context ->
+        assertThat(afterAFailedRead(context.getSourceApplicationContext()))
+            .contains("spring.data.redis.timeout=2s"));
     runner
         .withPropertyValues("spring.data.redis.timeout=1m")
-        .run(
-            context ->
-                assertThat(afterAFailedRead(context.getSourceApplicationContext()))
-                    .doesNotContain("timeout"));
+        .run(context ->
+            assertThat(afterAFailedRead(context.getSourceApplicationContext()))
+                .doesNotContain("timeout"));
     runner
         .withBean(
             RedisConnectionFactory.class, () -> new LettuceConnectionFactory("127.0.0.1", port))
-        .run(
-            context ->
-                assertThat(afterAFailedRead(context.getSourceApplicationContext()))
-                    .contains("LettuceClientConfiguration")
-                    .doesNotContain("spring.data.redis.timeout"));
+        .run(context ->
+            assertThat(afterAFailedRead(context.getSourceApplicationContext()))
+                .contains("LettuceClientConfiguration")
+                .doesNotContain("spring.data.redis.timeout"));
   }
 
   /** Reports a failed read by hand, because a real one would take a minute. */
@@ -300,10 +297,9 @@ final class MessagesIT {
             .hasMessageContaining("paddock.command-timeout is too short");
         Contexts.runner(redis.port())
             .withPropertyValues("paddock.connect-timeout=100ms", "paddock.require-redis=true")
-            .run(
-                context ->
-                    assertThat(context.getStartupFailure())
-                        .hasMessageContaining("paddock.connect-timeout"));
+            .run(context ->
+                assertThat(context.getStartupFailure())
+                    .hasMessageContaining("paddock.connect-timeout"));
       } finally {
         redis.resume();
       }
@@ -315,11 +311,10 @@ final class MessagesIT {
     Contexts.runner(redis.port())
         .withPropertyValues(
             "paddock.leases.uri=redis://:hush@127.0.0.1:" + redis.port() + "?timeout=1s")
-        .run(
-            context ->
-                assertThatThrownBy(() -> context.getBean(LeaseLock.class))
-                    .hasMessageContainingAll("paddock.leases.uri", "paddock.command-timeout")
-                    .hasMessageNotContaining("hush"));
+        .run(context ->
+            assertThatThrownBy(() -> context.getBean(LeaseLock.class))
+                .hasMessageContainingAll("paddock.leases.uri", "paddock.command-timeout")
+                .hasMessageNotContaining("hush"));
   }
 
   @ParameterizedTest
@@ -327,11 +322,10 @@ final class MessagesIT {
   void lockUriWithAnUnresolvedPlaceholder_errorNamesThatButNoPassword(String uri) {
     Contexts.runner(redis.port())
         .withPropertyValues("paddock.leases.uri=" + uri)
-        .run(
-            context ->
-                assertThatThrownBy(() -> context.getBean(LeaseLock.class))
-                    .hasMessageContainingAll("paddock.leases.uri", "placeholder")
-                    .hasMessageNotContaining("hush"));
+        .run(context ->
+            assertThatThrownBy(() -> context.getBean(LeaseLock.class))
+                .hasMessageContainingAll("paddock.leases.uri", "placeholder")
+                .hasMessageNotContaining("hush"));
   }
 
   @Test
@@ -369,12 +363,11 @@ final class MessagesIT {
   void redisCacheConfigurationBean_withoutEnableCaching_warnsToAddIt(CapturedOutput log) {
     Contexts.runner(redis.port())
         .withBean(RedisCacheConfiguration.class, RedisCacheConfiguration::defaultCacheConfig)
-        .run(
-            context ->
-                assertThat(log)
-                    .contains(
-                        "configures with a RedisCacheConfiguration bean.",
-                        "add @EnableCaching and set spring.cache.type=redis"));
+        .run(context ->
+            assertThat(log)
+                .contains(
+                    "configures with a RedisCacheConfiguration bean.",
+                    "add @EnableCaching and set spring.cache.type=redis"));
   }
 
   @ParameterizedTest

@@ -62,11 +62,10 @@ final class ShutdownLogIT {
                 "--spring.data.redis.port=" + redis.port(),
                 "--spring.data.redis.timeout=2s",
                 "--paddock.defaults.return-when-queued=true")) {
-      Instance.eventually(
-          () -> {
-            app.getBean(Library.class).find("1", () -> "book");
-            return !redis.console().command("DBSIZE").equals(0L);
-          });
+      Instance.eventually(() -> {
+        app.getBean(Library.class).find("1", () -> "book");
+        return !redis.console().command("DBSIZE").equals(0L);
+      });
       redis.kill();
       app.getBean(CacheManager.class).getCache("books").evict("1");
     }

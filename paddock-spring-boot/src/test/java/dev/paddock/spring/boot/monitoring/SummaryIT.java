@@ -98,10 +98,9 @@ final class SummaryIT {
   void compositeCacheManager_listsItsRedisCacheAsProtectedAndItsLocalCacheAsNot(
       CapturedOutput log) {
     var composite =
-        manager(
-            factory ->
-                new CompositeCacheManager(
-                    new ConcurrentMapCacheManager("lists"), RedisCacheManager.create(factory)));
+        manager(factory ->
+            new CompositeCacheManager(
+                new ConcurrentMapCacheManager("lists"), RedisCacheManager.create(factory)));
     try (Instance instance =
         new Instance(REDIS.port(), composite, "paddock.caches.lists.max-wait=1s")) {
       assertThat(log.getAll())
@@ -147,16 +146,15 @@ final class SummaryIT {
   void perTenantCacheNames_inheritThePropertiesOfTheAnnotationsCacheName() {
     AtomicReference<String> tenant = new AtomicReference<>();
     var tenants =
-        manager(
-            factory ->
-                new RedisCacheManager(
-                    RedisCacheWriter.nonLockingRedisCacheWriter(factory),
-                    RedisCacheConfiguration.defaultCacheConfig()) {
-                  @Override
-                  public Cache getCache(String name) {
-                    return super.getCache(tenant.get() + "-" + name);
-                  }
-                });
+        manager(factory ->
+            new RedisCacheManager(
+                RedisCacheWriter.nonLockingRedisCacheWriter(factory),
+                RedisCacheConfiguration.defaultCacheConfig()) {
+              @Override
+              public Cache getCache(String name) {
+                return super.getCache(tenant.get() + "-" + name);
+              }
+            });
     try (Instance instance =
         new Instance(
             REDIS.port(),

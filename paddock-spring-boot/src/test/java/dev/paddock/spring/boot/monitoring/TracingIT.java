@@ -187,15 +187,14 @@ final class TracingIT {
       var first = later(() -> observe("first", () -> loading.library.find(id, query)));
       query.awaitRuns(1);
       var second =
-          later(
-              () -> {
-                Span span = tracer.nextSpan().name("manual").start();
-                try (Tracer.SpanInScope scope = tracer.withSpan(span)) {
-                  return waiting.library.find(id, query);
-                } finally {
-                  span.end();
-                }
-              });
+          later(() -> {
+            Span span = tracer.nextSpan().name("manual").start();
+            try (Tracer.SpanInScope scope = tracer.withSpan(span)) {
+              return waiting.library.find(id, query);
+            } finally {
+              span.end();
+            }
+          });
       Instance.awaitWaiters(1, waiting);
       query.release();
       first.join();
@@ -236,12 +235,11 @@ final class TracingIT {
 
   /** A publisher that, like WebClient, takes its parent from the subscriber's context. */
   private static Mono<String> request() {
-    return Mono.deferContextual(
-        context ->
-            Mono.just(
-                Observation.createNotStarted("request", REGISTRY)
-                    .parentObservation(context.get(CONTEXT_KEY))
-                    .observe(() -> "Tides")));
+    return Mono.deferContextual(context ->
+        Mono.just(
+            Observation.createNotStarted("request", REGISTRY)
+                .parentObservation(context.get(CONTEXT_KEY))
+                .observe(() -> "Tides")));
   }
 
   private void subscribe(Library library) {

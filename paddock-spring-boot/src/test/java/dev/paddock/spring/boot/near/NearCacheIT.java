@@ -183,11 +183,10 @@ final class NearCacheIT {
     proxy.otherRepliesReleased = new CompletableFuture<>();
     try {
       // Each echo sends one PTTL. Read in the background, in case a read goes to Redis.
-      Instance.eventually(
-          () -> {
-            reads.add(Library.later(NearCacheIT::read));
-            return NearHits.countCalls(redis, "pttl") > before + 8;
-          });
+      Instance.eventually(() -> {
+        reads.add(Library.later(NearCacheIT::read));
+        return NearHits.countCalls(redis, "pttl") > before + 8;
+      });
     } finally {
       proxy.otherRepliesReleased.complete(null);
     }
@@ -278,16 +277,15 @@ final class NearCacheIT {
    * the commit. Only the outbox's eviction can then remove it.
    */
   private static void commitAfterRefill(Runnable eviction) {
-    transaction.executeWithoutResult(
-        status -> {
-          eviction.run();
-          Library.later(
-                  () -> {
-                    awaitCopyOf("old");
-                    return true;
-                  })
-              .join();
-        });
+    transaction.executeWithoutResult(status -> {
+      eviction.run();
+      Library.later(
+              () -> {
+                awaitCopyOf("old");
+                return true;
+              })
+          .join();
+    });
   }
 
   @ParameterizedTest(name = "{0}")
@@ -360,12 +358,11 @@ final class NearCacheIT {
   void mostReadsInReadWriteTransactions_areExplainedInTheReport() {
     assertThat(endpoint().one("books") + "").doesNotContain("skipped the near cache");
 
-    eventually(
-        () -> {
-          transaction.executeWithoutResult(status -> IntStream.range(0, 100).forEach(i -> read()));
-          return (endpoint().one("books") + "")
-              .matches(".*nearCacheNote=\\d+ reads skipped .*read-write transaction.*");
-        });
+    eventually(() -> {
+      transaction.executeWithoutResult(status -> IntStream.range(0, 100).forEach(i -> read()));
+      return (endpoint().one("books") + "")
+          .matches(".*nearCacheNote=\\d+ reads skipped .*read-write transaction.*");
+    });
   }
 
   @Test

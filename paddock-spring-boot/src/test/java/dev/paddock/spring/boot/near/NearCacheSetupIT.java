@@ -271,14 +271,13 @@ final class NearCacheSetupIT {
             "spring.data.redis.username=app",
             "spring.data.redis.password=s3cret")) {
       Runnable read = () -> app.library.find("1", () -> "old");
-      eventually(
-          () -> {
-            assertThat(NearHits.sendsGet(redis, read)).isTrue();
-            return redis
-                .console()
-                .text("INFO", "commandstats")
-                .matches("(?s).*client\\|tracking:[^\n]*rejected_calls=[2-9].*");
-          });
+      eventually(() -> {
+        assertThat(NearHits.sendsGet(redis, read)).isTrue();
+        return redis
+            .console()
+            .text("INFO", "commandstats")
+            .matches("(?s).*client\\|tracking:[^\n]*rejected_calls=[2-9].*");
+      });
       assertThat(report(app)).contains("nearCacheNote=the near cache is paused");
       redis.console().command("ACL", "SETUSER", "app", "+client");
 
@@ -396,11 +395,9 @@ final class NearCacheSetupIT {
     assertWarnsAndReadsRedis(
         start(
             redis.port(),
-            Instance.manager(
-                factory ->
-                    new RedisCacheManager(
-                        new TemplateWriter(factory),
-                        RedisCacheConfiguration.defaultCacheConfig()))),
+            Instance.manager(factory ->
+                new RedisCacheManager(
+                    new TemplateWriter(factory), RedisCacheConfiguration.defaultCacheConfig()))),
         log,
         "its values pass through a custom cache writer");
   }

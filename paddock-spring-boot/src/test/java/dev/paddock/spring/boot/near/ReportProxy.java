@@ -28,28 +28,25 @@ final class ReportProxy implements AutoCloseable {
   volatile CompletableFuture<?> otherRepliesReleased = CompletableFuture.completedFuture(true);
 
   ReportProxy(int redisPort) throws IOException {
-    runUntilClosed(
-        () -> {
-          while (true) {
-            Link link =
-                new Link(listener.accept(), new Socket(listener.getInetAddress(), redisPort));
-            links.add(link);
-            runUntilClosed(() -> link.forward(link.client, link.server));
-            runUntilClosed(() -> link.forward(link.server, link.client));
-          }
-        });
+    runUntilClosed(() -> {
+      while (true) {
+        Link link = new Link(listener.accept(), new Socket(listener.getInetAddress(), redisPort));
+        links.add(link);
+        runUntilClosed(() -> link.forward(link.client, link.server));
+        runUntilClosed(() -> link.forward(link.server, link.client));
+      }
+    });
   }
 
   private static void runUntilClosed(Callable<?> task) {
     var unused =
-        Library.<Object>later(
-            () -> {
-              try {
-                return task.call();
-              } catch (Exception socketClosed) {
-                return socketClosed;
-              }
-            });
+        Library.<Object>later(() -> {
+          try {
+            return task.call();
+          } catch (Exception socketClosed) {
+            return socketClosed;
+          }
+        });
   }
 
   int port() {

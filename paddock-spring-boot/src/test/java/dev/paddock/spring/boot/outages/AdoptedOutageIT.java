@@ -120,13 +120,11 @@ final class AdoptedOutageIT {
    * read that times out runs the method, whose result may then be stored.
    */
   private static void cache(Instance app, Shape shape, String id) {
-    eventually(
-        () -> {
-          HeldQuery query = new HeldQuery(() -> "cached");
-          query.release();
-          return catchThrowable(() -> shape.read(app.library, id, query)) == null
-              && query.runs() == 0;
-        });
+    eventually(() -> {
+      HeldQuery query = new HeldQuery(() -> "cached");
+      query.release();
+      return catchThrowable(() -> shape.read(app.library, id, query)) == null && query.runs() == 0;
+    });
   }
 
   @ParameterizedTest
@@ -155,13 +153,12 @@ final class AdoptedOutageIT {
     redis.kill();
     Instance app =
         start(
-            Instance.manager(
-                    factory ->
-                        RedisCacheManager.builder(factory)
-                            .cacheDefaults(
-                                RedisCacheConfiguration.defaultCacheConfig()
-                                    .computePrefixWith(name -> Library.TENANT.get() + name))
-                            .build())
+            Instance.manager(factory ->
+                    RedisCacheManager.builder(factory)
+                        .cacheDefaults(
+                            RedisCacheConfiguration.defaultCacheConfig()
+                                .computePrefixWith(name -> Library.TENANT.get() + name))
+                        .build())
                 .andThen(this::lenient),
             JEDIS);
     Library library = app.library;

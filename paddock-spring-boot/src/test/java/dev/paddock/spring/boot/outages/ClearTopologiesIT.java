@@ -131,11 +131,9 @@ final class ClearTopologiesIT {
     var batches = strategy.equals("KEYS") ? BatchStrategies.keys() : BatchStrategies.scan(500);
     return new Instance(
         port,
-        Instance.manager(
-            factory ->
-                RedisCacheManager.builder(
-                        RedisCacheWriter.nonLockingRedisCacheWriter(factory, batches))
-                    .build()),
+        Instance.manager(factory ->
+            RedisCacheManager.builder(RedisCacheWriter.nonLockingRedisCacheWriter(factory, batches))
+                .build()),
         // Without this setting, a cache-aside does not retry a failed pattern delete.
         "paddock.defaults.return-when-queued=true",
         "spring.data.redis.client-type=" + client,

@@ -163,10 +163,9 @@ final class JedisShutdownIT {
   private static Thread startEviction(Cache cache) {
     Thread caller = new Thread(() -> cache.evict(ID));
     caller.start();
-    eventually(
-        () ->
-            Stream.of(caller.getStackTrace())
-                .anyMatch(frame -> frame.getMethodName().equals("makeObject")));
+    eventually(() ->
+        Stream.of(caller.getStackTrace())
+            .anyMatch(frame -> frame.getMethodName().equals("makeObject")));
     return caller;
   }
 }

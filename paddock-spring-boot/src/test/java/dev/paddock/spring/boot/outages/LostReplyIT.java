@@ -94,29 +94,27 @@ final class LostReplyIT implements NettyCustomizer {
   @ParameterizedTest
   @ValueSource(strings = {"EVAL", "SET"})
   void writeWhoseReplyNeverComes_isRetriedAsAnEviction(String command) {
-    run(
-        (redis, app) -> {
-          redis.console().command("SET", "books::1", "old");
-          lost.set(command);
-          if (command.equals("SET")) {
-            app.library.save("1", "new");
-          } else {
-            app.cache("books").evict("1");
-          }
-          eventually(() -> redis.console().command("EXISTS", "books::1").equals(0L));
-        });
+    run((redis, app) -> {
+      redis.console().command("SET", "books::1", "old");
+      lost.set(command);
+      if (command.equals("SET")) {
+        app.library.save("1", "new");
+      } else {
+        app.cache("books").evict("1");
+      }
+      eventually(() -> redis.console().command("EXISTS", "books::1").equals(0L));
+    });
   }
 
   @Test
   void putWhoseLeaseRevocationGetsNoReply_isSentAfterTheClientsTimeout() {
-    run(
-        (redis, app) -> {
-          app.library.save("1", "first");
-          app.awaitIdle();
-          assertThat(redis.console().command("EXISTS", "books::1")).isEqualTo(1L);
-          lost.set("UNLINK");
-          app.library.save("2", "second");
-          eventually(() -> redis.console().command("EXISTS", "books::2").equals(1L));
-        });
+    run((redis, app) -> {
+      app.library.save("1", "first");
+      app.awaitIdle();
+      assertThat(redis.console().command("EXISTS", "books::1")).isEqualTo(1L);
+      lost.set("UNLINK");
+      app.library.save("2", "second");
+      eventually(() -> redis.console().command("EXISTS", "books::2").equals(1L));
+    });
   }
 }

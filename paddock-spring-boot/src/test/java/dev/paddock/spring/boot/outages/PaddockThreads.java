@@ -43,19 +43,17 @@ final class PaddockThreads {
   void awaitBusySharedPools(long pools) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                named("paddock-redis-\\d+").stream().filter(each -> !isIdle(each)).count()
-                    >= pools * SHARED_POOL_SIZE);
+        .until(() ->
+            named("paddock-redis-\\d+").stream().filter(each -> !isIdle(each)).count()
+                >= pools * SHARED_POOL_SIZE);
   }
 
   /** Waits until the Cluster's topology has been read, which the first reply sets off. */
   void awaitTopology() {
-    eventually(
-        () -> {
-          List<Thread> readers = named("paddock-redis-topology-\\d+");
-          return !readers.isEmpty() && readers.stream().allMatch(PaddockThreads::isIdle);
-        });
+    eventually(() -> {
+      List<Thread> readers = named("paddock-redis-topology-\\d+");
+      return !readers.isEmpty() && readers.stream().allMatch(PaddockThreads::isIdle);
+    });
   }
 
   private static boolean isIdle(Thread worker) {

@@ -110,12 +110,11 @@ final class ReplayIT {
         assertThat(shape.read(here, id, () -> "new")).as("%s", shape).isEqualTo("new");
       }
       eventually(() -> pending() == 1);
-      eventually(
-          () ->
-              PaddockHealth.of(app.context.getBeanFactory())
-                  .details()
-                  .toString()
-                  .contains("INVALIDATIONS_QUEUED"));
+      eventually(() ->
+          PaddockHealth.of(app.context.getBeanFactory())
+              .details()
+              .toString()
+              .contains("INVALIDATIONS_QUEUED"));
       assertThat(there.cache("books").get(id, String.class)).isEqualTo("old");
 
       rejectWrites(false);
@@ -147,10 +146,9 @@ final class ReplayIT {
       here.cache("lists").clear();
       assertThat(there.cache("books").get("1", String.class)).isEqualTo("old");
       proxy.heal();
-      eventually(
-          () ->
-              !"old".equals(there.cache("books").get("1", String.class))
-                  && there.cache("lists").get("1") == null);
+      eventually(() ->
+          !"old".equals(there.cache("books").get("1", String.class))
+              && there.cache("lists").get("1") == null);
     }
   }
 
@@ -239,13 +237,12 @@ final class ReplayIT {
     Instance app =
         new Instance(
             redis.port(),
-            Instance.manager(
-                    factory ->
-                        RedisCacheManager.builder(factory)
-                            .cacheDefaults(
-                                RedisCacheConfiguration.defaultCacheConfig()
-                                    .computePrefixWith(name -> name + ":"))
-                            .build())
+            Instance.manager(factory ->
+                    RedisCacheManager.builder(factory)
+                        .cacheDefaults(
+                            RedisCacheConfiguration.defaultCacheConfig()
+                                .computePrefixWith(name -> name + ":"))
+                        .build())
                 .andThen(context -> context.register(LenientErrors.class)),
             JEDIS,
             "paddock.defaults.max-queued-invalidations=1");
@@ -258,10 +255,9 @@ final class ReplayIT {
     rejectWrites(true);
     ids.forEach(id -> app.library.save(id, "new"));
     rejectWrites(false);
-    eventually(
-        () ->
-            redis.console().command("EXISTS", "books:1").equals(0L)
-                && !health.get().contains("INVALIDATIONS_QUEUED"));
+    eventually(() ->
+        redis.console().command("EXISTS", "books:1").equals(0L)
+            && !health.get().contains("INVALIDATIONS_QUEUED"));
 
     assertThat(redis.console().command("EXISTS", "books:sold")).isEqualTo(1L);
     ids.forEach(id -> assertThat(app.library.find(id, () -> "new")).isEqualTo("new"));

@@ -121,12 +121,11 @@ final class ShardChangesIT {
         migration.finish();
 
         // Go on until the lock's old reserve has been replaced.
-        eventually(
-            () -> {
-              boolean replaced = oldReserves.stream().anyMatch(thread -> !thread.isAlive());
-              held.set(releaseAndAcquireAgain(locks, held.get()));
-              return replaced;
-            });
+        eventually(() -> {
+          boolean replaced = oldReserves.stream().anyMatch(thread -> !thread.isAlive());
+          held.set(releaseAndAcquireAgain(locks, held.get()));
+          return replaced;
+        });
         assertThat(held.get().release()).isEqualTo(LeaseOutcome.RELEASED);
       } finally {
         stuck.console().command("CLIENT", "UNPAUSE");

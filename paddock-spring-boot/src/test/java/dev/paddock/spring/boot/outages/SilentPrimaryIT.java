@@ -117,10 +117,9 @@ final class SilentPrimaryIT {
   }
 
   private static void awaitReplication(RedisServerProcess to, RedisServerProcess from) {
-    eventually(
-        () ->
-            to.console().text("INFO", "replication").contains("master_link_status:up")
-                && to.console().command("DBSIZE").equals(from.console().command("DBSIZE")));
+    eventually(() ->
+        to.console().text("INFO", "replication").contains("master_link_status:up")
+            && to.console().command("DBSIZE").equals(from.console().command("DBSIZE")));
   }
 
   private static Integer portThatTheApplicationUses(Instance app) {

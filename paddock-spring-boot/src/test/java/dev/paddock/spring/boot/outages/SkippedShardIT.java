@@ -54,24 +54,20 @@ final class SkippedShardIT {
       eventually(() -> dead.console().command("WAIT", "1", "100").equals(1L));
       cluster.nodes().stream()
           .skip(3)
-          .forEach(
-              replica ->
-                  replica.console().command("CONFIG", "SET", "cluster-replica-no-failover", "yes"));
+          .forEach(replica ->
+              replica.console().command("CONFIG", "SET", "cluster-replica-no-failover", "yes"));
       dead.kill();
       List<RedisServerProcess> alive =
           cluster.nodes().stream().filter(RedisServerProcess::isRunning).toList();
-      eventually(
-          () ->
-              alive.stream()
-                  .allMatch(
-                      node -> node.console().text("CLUSTER", "NODES").contains("master,fail ")));
+      eventually(() ->
+          alive.stream()
+              .allMatch(node -> node.console().text("CLUSTER", "NODES").contains("master,fail ")));
 
       app.cache("books").clear();
       drafts.deleteMatching("drafts::*");
-      eventually(
-          () ->
-              ProtectionContext.adoptedStores(app.context.getBeanFactory())
-                  .allMatch(store -> store.route().whenCommandsFinish().isDone()));
+      eventually(() ->
+          ProtectionContext.adoptedStores(app.context.getBeanFactory())
+              .allMatch(store -> store.route().whenCommandsFinish().isDone()));
       alive.forEach(
           node -> node.console().command("CONFIG", "SET", "cluster-replica-no-failover", "no"));
       RedisServerProcess heir = cluster.awaitMaster(tag);

@@ -186,13 +186,12 @@ final class OutboxDeliveryIT {
     RedisServerProcess redis = startWithRule("-info", "1m");
     redis.console().command("SAVE");
 
-    inSnapshot(
-        () -> {
-          CompletableFuture.runAsync(() -> prices.change("k")).join();
-          redis.kill();
-          redis.restart();
-          prices.find("k", "old");
-        });
+    inSnapshot(() -> {
+      CompletableFuture.runAsync(() -> prices.change("k")).join();
+      redis.kill();
+      redis.restart();
+      prices.find("k", "old");
+    });
 
     assertThat(prices.find("k", "new")).isEqualTo("new");
   }
@@ -280,14 +279,13 @@ final class OutboxDeliveryIT {
     start(redis.port(), "spring.cache.redis.use-key-prefix=false");
     eventually(() -> !redis.console().text("INFO", "server").contains("uptime_in_seconds:0"));
 
-    inSnapshot(
-        () -> {
-          CompletableFuture.runAsync(prices::changeAll).join();
-          if (!byClear) {
-            redis.console().command("FLUSHALL");
-          }
-          prices.find("k", "old");
-        });
+    inSnapshot(() -> {
+      CompletableFuture.runAsync(prices::changeAll).join();
+      if (!byClear) {
+        redis.console().command("FLUSHALL");
+      }
+      prices.find("k", "old");
+    });
 
     assertThat(prices.find("k", "new")).isEqualTo("new");
   }
@@ -312,12 +310,11 @@ final class OutboxDeliveryIT {
     database = routing;
     start(redis().port());
 
-    targets.forEach(
-        (name, target) -> {
-          tenant.set(name);
-          prices.change(name);
-          eventually(() -> rows(target, "NOT " + UNSETTLED) == 1);
-        });
+    targets.forEach((name, target) -> {
+      tenant.set(name);
+      prices.change(name);
+      eventually(() -> rows(target, "NOT " + UNSETTLED) == 1);
+    });
 
     assertThat(Outboxes.states(app.context.getBeanFactory())).hasSize(2);
     assertThat(output).doesNotContain("secret");

@@ -201,23 +201,21 @@ final class OutboxIT {
 
   private void rolledBack(Runnable body) {
     new TransactionTemplate(manager)
-        .executeWithoutResult(
-            status -> {
-              body.run();
-              status.setRollbackOnly();
-            });
+        .executeWithoutResult(status -> {
+          body.run();
+          status.setRollbackOnly();
+        });
   }
 
   private void afterCommit(Runnable callback) {
-    inTransaction(
-        () ->
-            TransactionSynchronizationManager.registerSynchronization(
-                new TransactionSynchronization() {
-                  @Override
-                  public void afterCommit() {
-                    callback.run();
-                  }
-                }));
+    inTransaction(() ->
+        TransactionSynchronizationManager.registerSynchronization(
+            new TransactionSynchronization() {
+              @Override
+              public void afterCommit() {
+                callback.run();
+              }
+            }));
   }
 
   private int rowsOf(Runnable write) {
@@ -235,11 +233,10 @@ final class OutboxIT {
   private static void cacheOld(Instance app, String id) {
     later(
             () -> {
-              eventually(
-                  () -> {
-                    app.cache(id).put(id, "old");
-                    return "old".equals(value(app, id));
-                  });
+              eventually(() -> {
+                app.cache(id).put(id, "old");
+                return "old".equals(value(app, id));
+              });
               return true;
             })
         .join();
@@ -256,9 +253,8 @@ final class OutboxIT {
     all.put("evictIf", id -> ledger.evictIf(id, true));
     all.put("around", id -> ledger.evictAround(id, () -> inTransaction(() -> {})));
     Map.copyOf(all)
-        .forEach(
-            (name, write) ->
-                all.put(name + "InOuter", id -> inTransaction(() -> write.accept(id))));
+        .forEach((name, write) ->
+            all.put(name + "InOuter", id -> inTransaction(() -> write.accept(id))));
     all.put("manualEvict", id -> inTransaction(() -> app.cache(id).evict(id)));
     all.put("manual:clear", id -> inTransaction(app.cache(id)::clear));
     all.put("async", id -> inTransaction(() -> assertThat(ledger.evictLater(id)).isNotDone()));
@@ -283,19 +279,18 @@ final class OutboxIT {
     Instance app = start(mode, cacheOutside, "paddock.outbox.poll-interval=1m");
     Ledger ledger = app.context.getBean(Ledger.class);
     writes(app)
-        .forEach(
-            (id, write) -> {
-              beforeCommit = () -> cacheOld(app, id);
-              // With two databases, a transaction-aware cache defers the inner transaction's
-              // eviction. It then runs inside the outer transaction, which adds a second outbox
-              // row.
-              int rows = mode.equals("aware") && id.equals("twoDatabases") ? 2 : 1;
-              assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(rows);
-              assertThat(value(app, id)).as(id).isNotEqualTo("old");
-              assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
-                  .as(id + " rolled back")
-                  .isEqualTo(id.equals("requiresNew") ? 1 : 0);
-            });
+        .forEach((id, write) -> {
+          beforeCommit = () -> cacheOld(app, id);
+          // With two databases, a transaction-aware cache defers the inner transaction's
+          // eviction. It then runs inside the outer transaction, which adds a second outbox
+          // row.
+          int rows = mode.equals("aware") && id.equals("twoDatabases") ? 2 : 1;
+          assertThat(rowsOf(() -> write.accept(id))).as(id).isEqualTo(rows);
+          assertThat(value(app, id)).as(id).isNotEqualTo("old");
+          assertThat(rowsOf(() -> rolledBack(() -> write.accept(id))))
+              .as(id + " rolled back")
+              .isEqualTo(id.equals("requiresNew") ? 1 : 0);
+        });
     beforeCommit = () -> {};
 
     ledger.put("kept");
@@ -344,11 +339,10 @@ final class OutboxIT {
           redis.pause();
         };
     CompletableFuture<String> write =
-        later(
-            () -> {
-              ledger.evict("k", () -> {});
-              return value(app, "k");
-            });
+        later(() -> {
+          ledger.evict("k", () -> {});
+          return value(app, "k");
+        });
     try {
       eventually(() -> released.getCount() == 0);
     } finally {
@@ -371,15 +365,14 @@ final class OutboxIT {
     CountDownLatch released = new CountDownLatch(1);
     redis.pause();
     CompletableFuture<Boolean> evicted =
-        later(
-            () -> {
-              for (String id : List.of("first", "kept", "evicted")) {
-                inTransaction(() -> editor.put(id, () -> {}));
-              }
-              app.cache("forms").evict("evicted");
-              released.countDown();
-              return app.cache("forms").get("evicted") == null;
-            });
+        later(() -> {
+          for (String id : List.of("first", "kept", "evicted")) {
+            inTransaction(() -> editor.put(id, () -> {}));
+          }
+          app.cache("forms").evict("evicted");
+          released.countDown();
+          return app.cache("forms").get("evicted") == null;
+        });
     try {
       assertThat(released.await(20, TimeUnit.SECONDS)).isTrue();
     } finally {
@@ -521,25 +514,19 @@ final class OutboxIT {
     app.context.getBean(Ledger.class).put("untouched");
     crashing = true;
     writes(app)
-        .forEach(
-            (id, write) -> {
-              beforeCommit = () -> cacheOld(app, id);
-              assertThatThrownBy(() -> write.accept(id)).hasMessage("crash");
-            });
+        .forEach((id, write) -> {
+          beforeCommit = () -> cacheOld(app, id);
+          assertThatThrownBy(() -> write.accept(id)).hasMessage("crash");
+        });
     app.close();
     meters.clear();
 
     Instance survivor = start(mode, cacheOutside, "paddock.outbox.poll-interval=50ms");
     Set<String> ids = writes(survivor).keySet();
-    eventually(
-        () ->
-            meters
-                        .get("paddock.outbox.delivery")
-                        .tag("outcome", "delivered")
-                        .functionCounter()
-                        .count()
-                    > 0
-                && meters.get("paddock.outbox.backlog").gauge().value() == 0);
+    eventually(() ->
+        meters.get("paddock.outbox.delivery").tag("outcome", "delivered").functionCounter().count()
+                > 0
+            && meters.get("paddock.outbox.backlog").gauge().value() == 0);
     ids.forEach(id -> eventually(() -> value(survivor, id) == null));
     assertThat(value(survivor, "untouched")).isEqualTo("new untouched");
 
@@ -587,10 +574,9 @@ final class OutboxIT {
     beforeCommit = () -> redis.console().command("SET", lease, "a load of the old row");
     crashing = true;
 
-    assertThatThrownBy(
-            () ->
-                new TransactionTemplate(manager)
-                    .execute(status -> app.cache("books").evictIfPresent("1")))
+    assertThatThrownBy(() ->
+            new TransactionTemplate(manager)
+                .execute(status -> app.cache("books").evictIfPresent("1")))
         .hasMessage("crash");
 
     eventually(() -> redis.console().command("EXISTS", lease).equals(0L));

@@ -274,11 +274,10 @@ final class OutboxLateValuesIT {
             "evict", () -> prices.change("evict"),
             "clear", prices::changeAll);
 
-    laterWrites.forEach(
-        (id, write) -> {
-          prices.replace(id, "first", afterCommit(() -> elsewhere(write)));
-          assertThat(prices.find(id, "second")).as(id).isEqualTo("second");
-        });
+    laterWrites.forEach((id, write) -> {
+      prices.replace(id, "first", afterCommit(() -> elsewhere(write)));
+      assertThat(prices.find(id, "second")).as(id).isEqualTo("second");
+    });
 
     CompletableFuture<String> slow = new CompletableFuture<>();
     CompletableFuture<String> result = prices.replaceLater("async", slow);
@@ -301,30 +300,28 @@ final class OutboxLateValuesIT {
     Prices prices = app.context.getBean(Prices.class);
     TransactionTemplate transaction = new TransactionTemplate(manager);
 
-    transaction.executeWithoutResult(
-        status -> {
-          prices.change("evicted");
-          prices.replace("evicted", "last", () -> {});
-          prices.replace("twice", "first", () -> {});
-          prices.replace("twice", "last", () -> {});
-          prices.replace("gone", "first", () -> {});
-          prices.change("gone");
-          if (mode.equals("adopted")) {
-            Object savepoint = status.createSavepoint();
-            prices.replace("savepoint", "undone", () -> {});
-            status.rollbackToSavepoint(savepoint);
-          }
-        });
+    transaction.executeWithoutResult(status -> {
+      prices.change("evicted");
+      prices.replace("evicted", "last", () -> {});
+      prices.replace("twice", "first", () -> {});
+      prices.replace("twice", "last", () -> {});
+      prices.replace("gone", "first", () -> {});
+      prices.change("gone");
+      if (mode.equals("adopted")) {
+        Object savepoint = status.createSavepoint();
+        prices.replace("savepoint", "undone", () -> {});
+        status.rollbackToSavepoint(savepoint);
+      }
+    });
     assertThat(cached(app, "gone")).isNull();
     assertThat(cached(app, "evicted")).isEqualTo("last");
     assertThat(cached(app, "twice")).isEqualTo("last");
     assertThat(cached(app, "savepoint")).isNull();
 
-    transaction.executeWithoutResult(
-        status -> {
-          prices.replace("rollback", "undone", () -> {});
-          status.setRollbackOnly();
-        });
+    transaction.executeWithoutResult(status -> {
+      prices.replace("rollback", "undone", () -> {});
+      status.setRollbackOnly();
+    });
     assertThat(cached(app, "rollback")).isNull();
   }
 
@@ -339,14 +336,12 @@ final class OutboxLateValuesIT {
     inSnapshot(
         manager,
         () -> {
-          elsewhere(
-              () -> {
-                prices.change("absent");
-                cache.evict("outside");
-                new TransactionTemplate(manager)
-                    .executeWithoutResult(
-                        status -> afterCommit(() -> cache.evict("callback")).run());
-              });
+          elsewhere(() -> {
+            prices.change("absent");
+            cache.evict("outside");
+            new TransactionTemplate(manager)
+                .executeWithoutResult(status -> afterCommit(() -> cache.evict("callback")).run());
+          });
           prices.find("outside", "old");
           prices.find("callback", "old");
           assertThat(cache.putIfAbsent("absent", "old")).isNull();
@@ -368,12 +363,11 @@ final class OutboxLateValuesIT {
     inner.setPropagationBehavior(TransactionTemplate.PROPAGATION_REQUIRES_NEW);
 
     new TransactionTemplate(manager)
-        .executeWithoutResult(
-            status -> {
-              inner.executeWithoutResult(each -> prices.change("k"));
-              app.cache("prices").put("k", "old");
-              app.cache("prices").put("untouched", "kept");
-            });
+        .executeWithoutResult(status -> {
+          inner.executeWithoutResult(each -> prices.change("k"));
+          app.cache("prices").put("k", "old");
+          app.cache("prices").put("untouched", "kept");
+        });
 
     eventually(() -> "kept".equals(cached(app, "untouched")));
     assertThat(prices.find("k", "new")).isEqualTo("new");
@@ -415,19 +409,18 @@ final class OutboxLateValuesIT {
       CompletableFuture<Boolean> rolledBack = new CompletableFuture<>();
 
       new TransactionTemplate(manager)
-          .executeWithoutResult(
-              status -> {
-                prices.change("other");
-                proxy.commandRewriter =
-                    words -> {
-                      if (words.contains(ChangeLog.REDIS_KEY)) {
-                        rolledBack.join();
-                      }
-                      return words;
-                    };
-                prices.findSynchronized("k", "undone");
-                status.setRollbackOnly();
-              });
+          .executeWithoutResult(status -> {
+            prices.change("other");
+            proxy.commandRewriter =
+                words -> {
+                  if (words.contains(ChangeLog.REDIS_KEY)) {
+                    rolledBack.join();
+                  }
+                  return words;
+                };
+            prices.findSynchronized("k", "undone");
+            status.setRollbackOnly();
+          });
       // This read waits for the rollback's eviction. That eviction succeeds although the outbox's
       // change log (a Redis hash) is still blocked.
       assertThat(cached(app, "k")).isNull();
@@ -469,20 +462,19 @@ final class OutboxLateValuesIT {
     Prices prices = app.context.getBean(Prices.class);
 
     new TransactionTemplate(manager)
-        .executeWithoutResult(
-            status -> {
-              IntStream.range(0, MAX_DEFERRED_FILLS).forEach(id -> prices.find("" + id, "filler"));
-              prices.preview(
-                  "changed",
-                  () -> {
-                    // The put of a sync method does not wait for the commit.
-                    prices.findSynchronized("changed", "old");
-                    elsewhere(() -> prices.change("changed"));
-                  });
+        .executeWithoutResult(status -> {
+          IntStream.range(0, MAX_DEFERRED_FILLS).forEach(id -> prices.find("" + id, "filler"));
+          prices.preview(
+              "changed",
+              () -> {
+                // The put of a sync method does not wait for the commit.
+                prices.findSynchronized("changed", "old");
+                elsewhere(() -> prices.change("changed"));
+              });
 
-              assertThat(cached(app, "changed")).isNull();
-              status.setRollbackOnly();
-            });
+          assertThat(cached(app, "changed")).isNull();
+          status.setRollbackOnly();
+        });
   }
 
   @Test
@@ -498,11 +490,10 @@ final class OutboxLateValuesIT {
           prices.find("k", "old");
         });
 
-    eventually(
-        () -> {
-          inSnapshot(manager, () -> prices.find("k", "new"));
-          return cached(app, "k") != null;
-        });
+    eventually(() -> {
+      inSnapshot(manager, () -> prices.find("k", "new"));
+      return cached(app, "k") != null;
+    });
     assertThat(cached(app, "k")).isEqualTo("new");
   }
 

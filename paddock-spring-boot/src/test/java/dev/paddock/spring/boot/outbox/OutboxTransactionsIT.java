@@ -160,18 +160,16 @@ final class OutboxTransactionsIT {
     start("adopted");
     for (String name : List.of("shop:prices", "prices".repeat(20))) {
       cache = app.cache(name);
-      inTransaction(
-          status -> {
-            cache.evictIfPresent("evicted");
-            cache.put("evicted", "new");
-          });
+      inTransaction(status -> {
+        cache.evictIfPresent("evicted");
+        cache.put("evicted", "new");
+      });
       assertCached("evicted", "new");
 
-      inTransaction(
-          status -> {
-            cache.invalidate();
-            cache.put("cleared", "new");
-          });
+      inTransaction(status -> {
+        cache.invalidate();
+        cache.put("cleared", "new");
+      });
       assertCached("cleared", "new");
     }
   }
@@ -180,28 +178,26 @@ final class OutboxTransactionsIT {
   @ValueSource(strings = {"adopted", "aware", "native", "native, immediate"})
   void putAfterAnEvictionOrClear_survivesTheCommit(String mode) throws SQLException {
     start(mode);
-    inTransaction(
-        status -> {
-          cache.evictIfPresent("put");
-          cache.put("put", "new");
-          prices.replace("replaced", "first");
-          cache.put("replaced", "new");
-          cache.evict("evicted");
-          cache.put("evicted", "old");
-          cache.evict("evicted");
-        });
+    inTransaction(status -> {
+      cache.evictIfPresent("put");
+      cache.put("put", "new");
+      prices.replace("replaced", "first");
+      cache.put("replaced", "new");
+      cache.evict("evicted");
+      cache.put("evicted", "old");
+      cache.evict("evicted");
+    });
     assertCached("put", "new");
     assertCached("replaced", "new");
     assertThat(cached("evicted")).isNull();
 
-    inTransaction(
-        status -> {
-          cache.put("before", "old");
-          cache.invalidate();
-          IntStream.range(0, 3).forEach(i -> cache.put("after" + i, "new"));
-          elsewhere(() -> cache.put("reader", "old"));
-          eventually(() -> cached("reader") != null || mode.equals("native"));
-        });
+    inTransaction(status -> {
+      cache.put("before", "old");
+      cache.invalidate();
+      IntStream.range(0, 3).forEach(i -> cache.put("after" + i, "new"));
+      elsewhere(() -> cache.put("reader", "old"));
+      eventually(() -> cached("reader") != null || mode.equals("native"));
+    });
     IntStream.range(0, 3).forEach(i -> assertCached("after" + i, "new"));
     assertThat(cached("reader")).isNull();
     if (!mode.equals("aware")) {
@@ -215,21 +211,20 @@ final class OutboxTransactionsIT {
   @Tag("ci")
   void jobThatClearsAndCommitsInChunks_keepsItsPuts_butNoOldValue(String mode) throws SQLException {
     start(mode);
-    prices.reload(
-        () -> {
-          inTransaction(status -> {});
-          inTransaction(status -> {});
-          for (String id : List.of("first", "second", "evicted")) {
-            inTransaction(status -> prices.replace(id, "new"));
-            elsewhere(() -> prices.findSynchronized("reader of " + id, "old"));
-          }
-          cache.put("outside", "new");
-          assertCached("outside", "new");
-          cache.evictIfPresent("evicted");
-          // Another client stores the same bytes that the job has put and then evicted.
-          redis.console().command("COPY", "prices::outside", "prices::evicted");
-          assertCached("evicted", "new");
-        });
+    prices.reload(() -> {
+      inTransaction(status -> {});
+      inTransaction(status -> {});
+      for (String id : List.of("first", "second", "evicted")) {
+        inTransaction(status -> prices.replace(id, "new"));
+        elsewhere(() -> prices.findSynchronized("reader of " + id, "old"));
+      }
+      cache.put("outside", "new");
+      assertCached("outside", "new");
+      cache.evictIfPresent("evicted");
+      // Another client stores the same bytes that the job has put and then evicted.
+      redis.console().command("COPY", "prices::outside", "prices::evicted");
+      assertCached("evicted", "new");
+    });
 
     List.of("first", "second", "outside").forEach(id -> assertCached(id, "new"));
     assertThat(Stream.of("reader of first", "reader of second", "evicted").map(this::cached))
@@ -255,11 +250,10 @@ final class OutboxTransactionsIT {
     // its insert takes can shorten that.
     assertThat(secondsLeftToWriter.apply(() -> cache.evict("k"))).isLessThanOrEqualTo(120);
     assertThat(
-            secondsLeftToWriter.apply(
-                () -> {
-                  cache.clear();
-                  cache.put("k", "new");
-                }))
+            secondsLeftToWriter.apply(() -> {
+              cache.clear();
+              cache.put("k", "new");
+            }))
         .isBetween(121L, 129L);
     assertThat(secondsLeftToWriter.apply(() -> IntStream.range(0, 3_000).forEach(cache::evict)))
         .isBetween(121L, 129L);
@@ -269,28 +263,25 @@ final class OutboxTransactionsIT {
   @Tag("ci")
   void outboxEviction_keepsOnlyTheValuesThatItsTransactionPutLast() throws SQLException {
     start("adopted");
-    prices.reload(
-        () ->
-            inTransaction(
-                status -> {
-                  cache.put("put", "new");
-                  cache.putIfAbsent("absent", "new");
-                  cache.put("overwritten", "new");
-                  assertCached("overwritten", "new");
-                  elsewhere(() -> cache.put("overwritten", "old"));
-                  assertCached("overwritten", "old");
-                }));
+    prices.reload(() ->
+        inTransaction(status -> {
+          cache.put("put", "new");
+          cache.putIfAbsent("absent", "new");
+          cache.put("overwritten", "new");
+          assertCached("overwritten", "new");
+          elsewhere(() -> cache.put("overwritten", "old"));
+          assertCached("overwritten", "old");
+        }));
     assertCached("put", "new");
     assertCached("absent", "new");
     assertThat(cached("overwritten")).isNull();
 
-    inTransaction(
-        status -> {
-          cache.put("k", "old");
-          cache.evict("k");
-          elsewhere(() -> prices.find("k", "old"));
-          assertCached("k", "old");
-        });
+    inTransaction(status -> {
+      cache.put("k", "old");
+      cache.evict("k");
+      elsewhere(() -> prices.find("k", "old"));
+      assertCached("k", "old");
+    });
     assertThat(cached("k")).isNull();
   }
 
@@ -302,16 +293,15 @@ final class OutboxTransactionsIT {
     start(mode);
     TransactionTemplate batch = new TransactionTemplate(manager);
     batch.setReadOnly(true);
-    batch.executeWithoutResult(
-        status -> {
-          for (String id : List.of("k", "session")) {
-            elsewhere(() -> prices.change(id, () -> inTransaction(inner -> {})));
-          }
-          prices.find("k", "new");
-          TransactionSynchronizationManager.bindResource(this, new ResourceHolderSupport() {});
-          prices.find("session", "old");
-          TransactionSynchronizationManager.unbindResource(this);
-        });
+    batch.executeWithoutResult(status -> {
+      for (String id : List.of("k", "session")) {
+        elsewhere(() -> prices.change(id, () -> inTransaction(inner -> {})));
+      }
+      prices.find("k", "new");
+      TransactionSynchronizationManager.bindResource(this, new ResourceHolderSupport() {});
+      prices.find("session", "old");
+      TransactionSynchronizationManager.unbindResource(this);
+    });
     assertCached("k", "new");
     assertThat(prices.find("session", "new")).isEqualTo("new");
   }
@@ -327,12 +317,11 @@ final class OutboxTransactionsIT {
           app.library,
           id,
           () -> {
-            elsewhere(
-                () -> {
-                  inTransaction(status -> app.library.evict(id));
-                  // This read waits until the outbox has delivered the eviction.
-                  app.cache("books").get(id);
-                });
+            elsewhere(() -> {
+              inTransaction(status -> app.library.evict(id));
+              // This read waits until the outbox has delivered the eviction.
+              app.cache("books").get(id);
+            });
             return "old";
           });
       app.library.sync("later", () -> "value");
@@ -373,12 +362,11 @@ final class OutboxTransactionsIT {
 
     failingCommits = false;
     inTransaction(
-        work.andThen(
-            status -> {
-              Object savepoint = status.createSavepoint();
-              prices.replace("savepoint", "undone");
-              status.rollbackToSavepoint(savepoint);
-            }));
+        work.andThen(status -> {
+          Object savepoint = status.createSavepoint();
+          prices.replace("savepoint", "undone");
+          status.rollbackToSavepoint(savepoint);
+        }));
     uncommitted.forEach(id -> assertCached(id, "uncommitted"));
     eventually(() -> cached("savepoint") == null);
   }
@@ -387,11 +375,10 @@ final class OutboxTransactionsIT {
   @Tag("ci")
   void deferredPut_followedByALoadOfTheSameKey_leavesTheKeyCached() throws SQLException {
     start("aware");
-    inTransaction(
-        status -> {
-          prices.replace("k", "put");
-          prices.find("k", "loaded");
-        });
+    inTransaction(status -> {
+      prices.replace("k", "put");
+      prices.find("k", "loaded");
+    });
     eventually(() -> cached("k") != null);
   }
 
@@ -421,21 +408,20 @@ final class OutboxTransactionsIT {
   void deferredEvictions_doNotRepeatedlySortTheTransactionSynchronizations() throws SQLException {
     start("aware");
     AtomicInteger comparisons = new AtomicInteger();
-    inTransaction(
-        status -> {
-          TransactionSynchronizationManager.registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public int getOrder() {
-                  comparisons.incrementAndGet();
-                  return LOWEST_PRECEDENCE;
-                }
-              });
-          for (int i = 0; i < 200; i++) {
-            prices.change("evicted" + i, () -> {});
-            prices.replace("put" + i, "new");
-          }
-        });
+    inTransaction(status -> {
+      TransactionSynchronizationManager.registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public int getOrder() {
+              comparisons.incrementAndGet();
+              return LOWEST_PRECEDENCE;
+            }
+          });
+      for (int i = 0; i < 200; i++) {
+        prices.change("evicted" + i, () -> {});
+        prices.replace("put" + i, "new");
+      }
+    });
     assertThat(comparisons).hasValueLessThan(100);
   }
 }

@@ -96,17 +96,15 @@ final class EventLoopProgram {
         .run(adopted -> evictFirst(adopted.getBean(Posts.class)));
     Contexts.runner(port)
         .withBean(Posts.class)
-        .run(
-            here ->
-                Contexts.runner(port)
-                    .withBean(Posts.class)
-                    .withBean(Contentions.class)
-                    .run(
-                        there ->
-                            run(
-                                here.getBean(Posts.class),
-                                there.getBean(Posts.class),
-                                there.getBean(Contentions.class))));
+        .run(here ->
+            Contexts.runner(port)
+                .withBean(Posts.class)
+                .withBean(Contentions.class)
+                .run(there ->
+                    run(
+                        here.getBean(Posts.class),
+                        there.getBean(Posts.class),
+                        there.getBean(Contentions.class))));
     System.exit(0);
   }
 
@@ -153,12 +151,11 @@ final class EventLoopProgram {
     CompletableFuture<String> behind = onEventLoop(() -> call.on(there));
     CompletableFuture<Boolean> joined = new CompletableFuture<>();
     CompletableFuture<String> beside =
-        onEventLoop(
-            () -> {
-              CompletableFuture<String> answer = call.on(here);
-              joined.complete(true);
-              return answer;
-            });
+        onEventLoop(() -> {
+          CompletableFuture<String> answer = call.on(here);
+          joined.complete(true);
+          return answer;
+        });
     joined.get(60, TimeUnit.SECONDS);
     await().atMost(LONG).until(() -> contentions.count.get() > contended);
     here.source(source).complete("loaded");
@@ -187,11 +184,10 @@ final class EventLoopProgram {
     ShortLock lock = new ShortLock();
     Thread loop =
         new DefaultThreadFactory("netty")
-            .newThread(
-                () -> {
-                  lock.lock();
-                  lock.unlock();
-                });
+            .newThread(() -> {
+              lock.lock();
+              lock.unlock();
+            });
     lock.lock();
     try {
       loop.start();

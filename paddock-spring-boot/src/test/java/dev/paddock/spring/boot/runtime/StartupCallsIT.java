@@ -110,29 +110,27 @@ final class StartupCallsIT {
   }
 
   private void warmUpAside(Consumer<CacheAside<String, String>> call) {
-    warmUp(
-        beans -> {
-          var asides = beans.getBean(CacheAsideFactory.class);
-          var template = beans.getBean(StringRedisTemplate.class);
-          return () -> call.accept(asides.create("menus", template));
-        });
+    warmUp(beans -> {
+      var asides = beans.getBean(CacheAsideFactory.class);
+      var template = beans.getBean(StringRedisTemplate.class);
+      return () -> call.accept(asides.create("menus", template));
+    });
   }
 
   @Test
   void cacheAside_calledDuringStartup_isProtectedAndNotifiesListenerBeans() {
     List<Object> direct = new CopyOnWriteArrayList<>();
     List<Object> heard = new CopyOnWriteArrayList<>();
-    warmUpAside(
-        menus -> {
-          var unused =
-              menus.get(
-                  "lunch",
-                  () -> {
-                    onAnotherThread(() -> menus.delete("lunch"));
-                    return "old";
-                  });
-          assertThat(menus.get("lunch", () -> "new")).isEqualTo("new");
-        });
+    warmUpAside(menus -> {
+      var unused =
+          menus.get(
+              "lunch",
+              () -> {
+                onAnotherThread(() -> menus.delete("lunch"));
+                return "old";
+              });
+      assertThat(menus.get("lunch", () -> "new")).isEqualTo("new");
+    });
     context.registerBean(
         "broken",
         PaddockListener.class,
@@ -165,16 +163,15 @@ final class StartupCallsIT {
   @ValueSource(strings = {"adopted", "custom writer", "coordinated", "own", "outbox"})
   void cacheManager_usedWhileBeansAreBeingCreated_loadsAndEvictsWithoutFailingStartup(String front)
       throws SQLException {
-    warmUp(
-        beans -> {
-          CacheManager manager = beans.getBean(CacheManager.class);
-          Library library = beans.getBean(Library.class);
-          return () -> {
-            assertThat(manager.getCache("books").get("1", () -> "Tides")).isEqualTo("Tides");
-            assertThat(library.find("2", () -> "Dunes")).isEqualTo("Dunes");
-            Instance.TRANSACTION.executeWithoutResult(any -> manager.getCache("books").evict("1"));
-          };
-        });
+    warmUp(beans -> {
+      CacheManager manager = beans.getBean(CacheManager.class);
+      Library library = beans.getBean(Library.class);
+      return () -> {
+        assertThat(manager.getCache("books").get("1", () -> "Tides")).isEqualTo("Tides");
+        assertThat(library.find("2", () -> "Dunes")).isEqualTo("Dunes");
+        Instance.TRANSACTION.executeWithoutResult(any -> manager.getCache("books").evict("1"));
+      };
+    });
     switch (front) {
       case "own" -> start();
       case "custom writer" -> {
@@ -204,11 +201,10 @@ final class StartupCallsIT {
   void leasedMethod_calledDuringStartup_usesTheLeaseLockBean(boolean ownLock) {
     List<Lease> held = new CopyOnWriteArrayList<>();
     List<Object> heard = new CopyOnWriteArrayList<>();
-    warmUp(
-        beans -> {
-          Jobs jobs = beans.getBean(Jobs.class);
-          return () -> jobs.run(() -> held.add(CurrentLease.get().orElseThrow()));
-        });
+    warmUp(beans -> {
+      Jobs jobs = beans.getBean(Jobs.class);
+      return () -> jobs.run(() -> held.add(CurrentLease.get().orElseThrow()));
+    });
     context.register(Jobs.class);
     context.registerBean(
         LeaseListener.class, () -> heard::add, bean -> bean.setDependsOn("warmUp"));
@@ -236,11 +232,9 @@ final class StartupCallsIT {
   @Test
   void leasedMethod_thatNobodyCalls_doesNotConnectBeforeTheOtherBeansExist() {
     context.register(Jobs.class);
-    warmUp(
-        beans ->
-            () ->
-                assertThat(redis.console().command("CLIENT", "KILL", "TYPE", "normal"))
-                    .isEqualTo(0L));
+    warmUp(beans ->
+        () ->
+            assertThat(redis.console().command("CLIENT", "KILL", "TYPE", "normal")).isEqualTo(0L));
 
     start(Instance.ADOPTED);
   }

@@ -48,17 +48,16 @@ final class ActuatorSecretsIT {
     Contexts.runner(redis.port())
         .withConfiguration(AutoConfigurations.of(CompanyMasking.class))
         .withPropertyValues("paddock.leases.uri=" + uri)
-        .run(
-            context -> {
-              var sanitizer =
-                  new Sanitizer(
-                      context.getBeanProvider(SanitizingFunction.class).orderedStream().toList());
+        .run(context -> {
+          var sanitizer =
+              new Sanitizer(
+                  context.getBeanProvider(SanitizingFunction.class).orderedStream().toList());
 
-              assertThat(shown(sanitizer, "paddock.leases.uri", uri)).isEqualTo("******");
-              assertThat(shown(sanitizer, "PADDOCK_LEASES_URI", uri)).isEqualTo("******");
-              assertThat(shown(sanitizer, "company.dsn", uri)).isEqualTo("hidden");
-              assertThat(shown(sanitizer, "app.contact", "a@b.c")).isEqualTo("a@b.c");
-            });
+          assertThat(shown(sanitizer, "paddock.leases.uri", uri)).isEqualTo("******");
+          assertThat(shown(sanitizer, "PADDOCK_LEASES_URI", uri)).isEqualTo("******");
+          assertThat(shown(sanitizer, "company.dsn", uri)).isEqualTo("hidden");
+          assertThat(shown(sanitizer, "app.contact", "a@b.c")).isEqualTo("a@b.c");
+        });
   }
 
   @Test

@@ -61,35 +61,33 @@ final class PropertiesTest {
             "paddock.caches.posts.always-fresh=true",
             "paddock.caches.posts.key-prefix=shop:",
             "paddock.caches.posts.max-concurrent-loads=3")
-        .run(
-            context -> {
-              CacheConfiguration<?, ?> posts =
-                  configuration(context.getBean(CacheManager.class), "posts");
-              assertThat(posts.timeToLive()).isEqualTo(Duration.ofSeconds(30));
-              assertThat(posts.serveStaleFor()).isEqualTo(Duration.ofMinutes(5));
-              assertThat(posts.jitter()).isEqualTo(0.2);
-              assertThat(posts.otherwise()).isInstanceOf(Otherwise.LoadDegraded.class);
-              assertThat(posts.maxValueBytes()).isEqualTo(1024 * 1024);
-              assertThat(posts.compressAbove()).isEqualTo(10 * 1024);
-              assertThat(posts.staleAllowed()).isFalse();
-              assertThat(posts.keyPrefix()).isEqualTo("shop:");
-              assertThat(posts.maxConcurrentLoads()).isEqualTo(3);
-              CacheConfiguration<?, ?> other =
-                  configuration(context.getBean(CacheManager.class), "other");
-              assertThat(other.timeToLive()).isEqualTo(Duration.ofMinutes(2));
-              assertThat(other.jitter()).isEqualTo(0.2);
-            });
+        .run(context -> {
+          CacheConfiguration<?, ?> posts =
+              configuration(context.getBean(CacheManager.class), "posts");
+          assertThat(posts.timeToLive()).isEqualTo(Duration.ofSeconds(30));
+          assertThat(posts.serveStaleFor()).isEqualTo(Duration.ofMinutes(5));
+          assertThat(posts.jitter()).isEqualTo(0.2);
+          assertThat(posts.otherwise()).isInstanceOf(Otherwise.LoadDegraded.class);
+          assertThat(posts.maxValueBytes()).isEqualTo(1024 * 1024);
+          assertThat(posts.compressAbove()).isEqualTo(10 * 1024);
+          assertThat(posts.staleAllowed()).isFalse();
+          assertThat(posts.keyPrefix()).isEqualTo("shop:");
+          assertThat(posts.maxConcurrentLoads()).isEqualTo(3);
+          CacheConfiguration<?, ?> other =
+              configuration(context.getBean(CacheManager.class), "other");
+          assertThat(other.timeToLive()).isEqualTo(Duration.ofMinutes(2));
+          assertThat(other.jitter()).isEqualTo(0.2);
+        });
   }
 
   @Test
   void value_outOfRange_stopsTheStartAndNamesPropertyAndRange() {
     runner
         .withPropertyValues("paddock.caches.posts.jitter=0.9")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining(
-                        "paddock.caches.posts.jitter = 0.9: it must be between 0 and 0.5"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining(
+                    "paddock.caches.posts.jitter = 0.9: it must be between 0 and 0.5"));
   }
 
   @Test
@@ -97,13 +95,12 @@ final class PropertiesTest {
     runner
         .withPropertyValues(
             "paddock.caches.posts.lease-time=1s", "paddock.caches.posts.lease-floor=5s")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("paddock.caches.posts")
-                    .hasStackTraceContaining(
-                        "paddock.caches.posts.lease-time PT1S is not between"
-                            + " paddock.caches.posts.lease-floor PT5S"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("paddock.caches.posts")
+                .hasStackTraceContaining(
+                    "paddock.caches.posts.lease-time PT1S is not between"
+                        + " paddock.caches.posts.lease-floor PT5S"));
   }
 
   @Test
@@ -111,31 +108,28 @@ final class PropertiesTest {
     runner
         .withBean(Posts.class)
         .withPropertyValues("paddock.defaults.time-to-live=0s")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("paddock.defaults.time-to-live = PT0S"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("paddock.defaults.time-to-live = PT0S"));
   }
 
   @Test
   void value_ofAnotherType_stopsTheStartAndNamesTheProperty() {
     runner
         .withPropertyValues("paddock.caches.posts.time-to-live=soon")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("paddock.caches.posts.time-to-live"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("paddock.caches.posts.time-to-live"));
   }
 
   @Test
   void typesProperty_namingAMissingClass_failsStartupNamingThePropertyAndClass() {
     runner
         .withPropertyValues("paddock.caches.posts.types[0]=java.util.List<com.example.Nothing>")
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("paddock.caches.posts.types[0]")
-                    .hasStackTraceContaining("there is no class \"com.example.Nothing\""));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("paddock.caches.posts.types[0]")
+                .hasStackTraceContaining("there is no class \"com.example.Nothing\""));
   }
 
   @Test
@@ -152,12 +146,11 @@ final class PropertiesTest {
   void cacheableMethodDeclaredToReturnObject_hasItsResultCached() {
     runner
         .withBean(Untyped.class)
-        .run(
-            context -> {
-              context.getBean(Untyped.class).anything(1);
-              assertThat(context.getBean(CacheManager.class).getCache("posts").get(1L).get())
-                  .isEqualTo(List.of("post 1"));
-            });
+        .run(context -> {
+          context.getBean(Untyped.class).anything(1);
+          assertThat(context.getBean(CacheManager.class).getCache("posts").get(1L).get())
+              .isEqualTo(List.of("post 1"));
+        });
   }
 
   @Test
@@ -179,12 +172,11 @@ final class PropertiesTest {
         .withBean(CacheManager.class, ConcurrentMapCacheManager::new)
         .withBean("fleet", InMemoryPaddock.class, InMemoryPaddock::create)
         .withUserConfiguration(InMemory.class)
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              assertThat(context).doesNotHaveBean(PaddockCacheManager.class);
-              assertThat(context).hasSingleBean(Paddock.class);
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          assertThat(context).doesNotHaveBean(PaddockCacheManager.class);
+          assertThat(context).hasSingleBean(Paddock.class);
+        });
   }
 
   @Test
@@ -198,12 +190,11 @@ final class PropertiesTest {
   void paddockDisabled_createsNoPaddockOrLockBean() {
     Contexts.runner()
         .withPropertyValues("paddock.enabled=false")
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              assertThat(context).doesNotHaveBean(Paddock.class);
-              assertThat(context).doesNotHaveBean(LeaseLock.class);
-            });
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          assertThat(context).doesNotHaveBean(Paddock.class);
+          assertThat(context).doesNotHaveBean(LeaseLock.class);
+        });
   }
 
   @Test
@@ -212,21 +203,19 @@ final class PropertiesTest {
         .withBean(
             PaddockCacheCustomizer.class,
             () -> (name, builder) -> builder.coolDown(Duration.ofSeconds(7)))
-        .run(
-            context ->
-                assertThat(configuration(context.getBean(CacheManager.class), "posts").coolDown())
-                    .isEqualTo(Duration.ofSeconds(7)));
+        .run(context ->
+            assertThat(configuration(context.getBean(CacheManager.class), "posts").coolDown())
+                .isEqualTo(Duration.ofSeconds(7)));
   }
 
   @Test
   void leasedMethod_whoseReturnTypeCannotRepresentASkip_failsStartup() {
     runner
         .withBean(BadLeased.class)
-        .run(
-            context ->
-                assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("BadLeased.count")
-                    .hasStackTraceContaining("which can't represent a skipped call"));
+        .run(context ->
+            assertThat(context.getStartupFailure())
+                .hasStackTraceContaining("BadLeased.count")
+                .hasStackTraceContaining("which can't represent a skipped call"));
   }
 
   static class BadLeased {

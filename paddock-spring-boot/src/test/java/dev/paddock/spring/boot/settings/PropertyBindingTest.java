@@ -106,12 +106,11 @@ final class PropertyBindingTest {
             "paddock.leases.", LeaseSettings.class,
             "paddock.outbox.", OutboxSettings.class,
             "paddock.load-limits.database.", LoadLimitSettings.class)
-        .forEach(
-            (prefix, type) ->
-                Stream.of(BeanUtils.getPropertyDescriptors(type))
-                    .filter(property -> property.getWriteMethod() != null)
-                    .map(property -> DataObjectPropertyName.toDashedForm(property.getName()))
-                    .forEach(name -> values.put(prefix + name, blank)));
+        .forEach((prefix, type) ->
+            Stream.of(BeanUtils.getPropertyDescriptors(type))
+                .filter(property -> property.getWriteMethod() != null)
+                .map(property -> DataObjectPropertyName.toDashedForm(property.getName()))
+                .forEach(name -> values.put(prefix + name, blank)));
     Stream.of(
             "defaults.key-prefix",
             "defaults.load-limit",

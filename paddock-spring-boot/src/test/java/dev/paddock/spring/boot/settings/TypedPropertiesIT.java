@@ -86,13 +86,12 @@ final class TypedPropertiesIT {
     for (String variable : variables) {
       values.put(variable.split("=", 2)[0], variable.split("=", 2)[1]);
     }
-    return runner.withInitializer(
-        context -> {
-          var sources = context.getEnvironment().getPropertySources();
-          String name = "systemEnvironment";
-          sources.replace(name, new SystemEnvironmentPropertySource(name, values));
-          sources.addLast(new MapPropertySource("file", file));
-        });
+    return runner.withInitializer(context -> {
+      var sources = context.getEnvironment().getPropertySources();
+      String name = "systemEnvironment";
+      sources.replace(name, new SystemEnvironmentPropertySource(name, values));
+      sources.addLast(new MapPropertySource("file", file));
+    });
   }
 
   private static AdoptedCache cache(ConfigurableApplicationContext context, String name) {
@@ -116,17 +115,16 @@ final class TypedPropertiesIT {
             "PADDOCK_CACHES_USERROLES_LEASE_TIME=3s",
             "PADDOCK_CACHES_USERROLES_EARLYREFRESH=true",
             "PADDOCK_CACHES_USER_ROLES_COOL_DOWN=5s")
-        .run(
-            context -> {
-              for (String name : List.of("user-roles", "userRoles", "user_roles", "user:roles")) {
-                assertThat(of(context, name).maxWait()).as(name).hasSeconds(1);
-                assertThat(cache(context, name).options().timeToLive()).as(name).hasMinutes(2);
-                assertThat(of(context, name).leaseTime()).as(name).hasSeconds(3);
-                assertThat(of(context, name).earlyRefresh()).as(name).isEqualTo(1);
-              }
-              assertThat(of(context, "user-roles").coolDown()).hasSeconds(7);
-              assertThat(of(context, "user").maxWait()).hasSeconds(30);
-            });
+        .run(context -> {
+          for (String name : List.of("user-roles", "userRoles", "user_roles", "user:roles")) {
+            assertThat(of(context, name).maxWait()).as(name).hasSeconds(1);
+            assertThat(cache(context, name).options().timeToLive()).as(name).hasMinutes(2);
+            assertThat(of(context, name).leaseTime()).as(name).hasSeconds(3);
+            assertThat(of(context, name).earlyRefresh()).as(name).isEqualTo(1);
+          }
+          assertThat(of(context, "user-roles").coolDown()).hasSeconds(7);
+          assertThat(of(context, "user").maxWait()).hasSeconds(30);
+        });
     assertThat(log.getAll()).doesNotContain("no effect", "names no");
   }
 
@@ -188,11 +186,10 @@ final class TypedPropertiesIT {
     with(
             runner("paddock.caches.a.early-refresh=true", "paddock.caches.b.early-refresh=false"),
             Map.of("paddock.caches.c.early-refresh", true, "paddock.caches.d.early-refresh", 2))
-        .run(
-            context ->
-                assertThat(List.of("a", "b", "c", "d"))
-                    .extracting(name -> of(context, name).earlyRefresh())
-                    .containsExactly(1.0, 0.0, 1.0, 2.0));
+        .run(context ->
+            assertThat(List.of("a", "b", "c", "d"))
+                .extracting(name -> of(context, name).earlyRefresh())
+                .containsExactly(1.0, 0.0, 1.0, 2.0));
     runner("paddock.caches.a.early-refresh=often").run(context -> assertThat(context).hasFailed());
   }
 
@@ -236,19 +233,18 @@ final class TypedPropertiesIT {
             "paddock.caches.e.lease-time=10m",
             "paddock.caches.e.lease-cap=1h",
             "paddock.caches.f.lease-time=99ms")
-        .run(
-            context -> {
-              assertThat(cache(context, "a").options().timeToLive()).hasMinutes(5);
-              assertThat(of(context, "a").earlyRefreshAt()).isEqualTo(0.8);
-              assertThat(of(context, "b").leaseCap()).hasSeconds(10);
-              assertThat(of(context, "b").leaseMeasured()).isTrue();
-              assertThat(of(context, "c").leaseFloor()).hasSeconds(2);
-              assertThat(of(context, "d").leaseCap()).hasMinutes(1);
-              assertThat(of(context, "e").leaseTime()).hasMinutes(10);
-              assertThat(List.of("a", "c", "d", "f"))
-                  .extracting(name -> of(context, name).leaseTime())
-                  .containsOnly(Duration.ofSeconds(20));
-            });
+        .run(context -> {
+          assertThat(cache(context, "a").options().timeToLive()).hasMinutes(5);
+          assertThat(of(context, "a").earlyRefreshAt()).isEqualTo(0.8);
+          assertThat(of(context, "b").leaseCap()).hasSeconds(10);
+          assertThat(of(context, "b").leaseMeasured()).isTrue();
+          assertThat(of(context, "c").leaseFloor()).hasSeconds(2);
+          assertThat(of(context, "d").leaseCap()).hasMinutes(1);
+          assertThat(of(context, "e").leaseTime()).hasMinutes(10);
+          assertThat(List.of("a", "c", "d", "f"))
+              .extracting(name -> of(context, name).leaseTime())
+              .containsOnly(Duration.ofSeconds(20));
+        });
 
     assertThat(log.getAll())
         .contains(
@@ -315,14 +311,13 @@ final class TypedPropertiesIT {
             runner("paddock.caches.first.protection=off"),
             Map.of(),
             "PADDOCK_CACHES_USER_ROLES_PROTECTION=observe")
-        .run(
-            context -> {
-              PaddockSwitch modes = context.getBean(PaddockSwitch.class);
-              assertThat(modes.get("userRoles")).isEqualTo(ProtectionMode.OBSERVE);
-              modes.setAll(ProtectionMode.ON);
-              assertThat(context.getBean(ProtectionContext.class).summary().describe())
-                  .containsEntry("unprotectedMethods", Map.of());
-            });
+        .run(context -> {
+          PaddockSwitch modes = context.getBean(PaddockSwitch.class);
+          assertThat(modes.get("userRoles")).isEqualTo(ProtectionMode.OBSERVE);
+          modes.setAll(ProtectionMode.ON);
+          assertThat(context.getBean(ProtectionContext.class).summary().describe())
+              .containsEntry("unprotectedMethods", Map.of());
+        });
 
     assertThat(log.getAll())
         .contains("protects 1 of 2", "role(int): cache user-roles has protection=observe")

@@ -48,11 +48,10 @@ public class ShopApplication {
       List<Future<Post>> asked = new ArrayList<>();
       for (int i = 0; i < CALLERS; i++) {
         asked.add(
-            pool.submit(
-                () -> {
-                  start.await();
-                  return posts.find(42);
-                }));
+            pool.submit(() -> {
+              start.await();
+              return posts.find(42);
+            }));
       }
       int right = 0;
       for (Future<Post> answer : asked) {

@@ -223,11 +223,10 @@ final class IncidentAlertsIT {
 
   private static void loseLockUntilRenewal(MonitoredApplication app) {
     app.blog()
-        .runJob(
-            () -> {
-              app.redis.console().command("FLUSHALL");
-              app.awaitTotal("paddock_lease_lost_total", 1);
-            });
+        .runJob(() -> {
+          app.redis.console().command("FLUSHALL");
+          app.awaitTotal("paddock_lease_lost_total", 1);
+        });
   }
 
   private static void hang(MonitoredApplication app, int requests, IntUnaryOperator key) {

@@ -34,15 +34,14 @@ final class MockedManagerTest {
         .withUserConfiguration(Caching.class)
         .withBean(RedisCacheManager.class, () -> manager)
         .withBean(Posts.class, database)
-        .run(
-            context -> {
-              assertThat(context).hasNotFailed();
-              when(manager.getCache("posts")).thenReturn(cache);
+        .run(context -> {
+          assertThat(context).hasNotFailed();
+          when(manager.getCache("posts")).thenReturn(cache);
 
-              assertThat(context.getBean(Posts.class).find(42)).isEqualTo("Hello");
+          assertThat(context.getBean(Posts.class).find(42)).isEqualTo("Hello");
 
-              verify(cache).get(42L);
-              verify(cache).put(42L, "Hello");
-            });
+          verify(cache).get(42L);
+          verify(cache).put(42L, "Hello");
+        });
   }
 }

@@ -65,13 +65,11 @@ final class RedisSliceTest {
 
     void evictDuringALoad() {
       when(database.findPost(42))
-          .then(
-              call -> {
-                // Use another thread, because a load may evict its own key and still store it.
-                CompletableFuture.runAsync(() -> caches.getCache("posts").evictIfPresent(42L))
-                    .join();
-                return "old";
-              })
+          .then(call -> {
+            // Use another thread, because a load may evict its own key and still store it.
+            CompletableFuture.runAsync(() -> caches.getCache("posts").evictIfPresent(42L)).join();
+            return "old";
+          })
           .thenReturn("new");
       assertThat(posts.find(42)).isEqualTo("old");
     }

@@ -70,18 +70,17 @@ final class SpiedWriterTest {
             "paddock.defaults.lease-time=1m")
         .withUserConfiguration(SpiedCaches.class)
         .withBean(Posts.class, database)
-        .run(
-            context -> {
-              RedisCacheWriter writer = context.getBean(RedisCacheWriter.class);
-              StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
+        .run(context -> {
+          RedisCacheWriter writer = context.getBean(RedisCacheWriter.class);
+          StringRedisTemplate template = context.getBean(StringRedisTemplate.class);
 
-              context.getBean(Posts.class).find(42);
-              await().atMost(Duration.ofMinutes(1)).until(() -> template.hasKey("posts::42"));
-              verify(writer, times(calls)).put(eq("posts"), any(), any(), any());
+          context.getBean(Posts.class).find(42);
+          await().atMost(Duration.ofMinutes(1)).until(() -> template.hasKey("posts::42"));
+          verify(writer, times(calls)).put(eq("posts"), any(), any(), any());
 
-              context.getBean(CacheManager.class).getCache("posts").evict(42L);
-              await().atMost(Duration.ofMinutes(1)).until(() -> !template.hasKey("posts::42"));
-              verify(writer, times(calls)).evict(eq("posts"), any());
-            });
+          context.getBean(CacheManager.class).getCache("posts").evict(42L);
+          await().atMost(Duration.ofMinutes(1)).until(() -> !template.hasKey("posts::42"));
+          verify(writer, times(calls)).evict(eq("posts"), any());
+        });
   }
 }

@@ -24,10 +24,8 @@ record Order(byte[] value, List<Item> items) {
     return new Order(
         value,
         IntStream.range(0, items)
-            .mapToObj(
-                i ->
-                    new Item(
-                        100_000L + i, "Product in the catalog " + i, 1 + i % 3, 1_999L + i, true))
+            .mapToObj(i ->
+                new Item(100_000L + i, "Product in the catalog " + i, 1 + i % 3, 1_999L + i, true))
             .collect(Collectors.toCollection(ArrayList::new)));
   }
 }

@@ -86,11 +86,10 @@ public class JoinBenchmark {
     CompletableFuture<byte[]> load = new CompletableFuture<>();
     CountDownLatch loading = new CountDownLatch(1);
     Loader<String, byte[]> loader =
-        Loader.async(
-            asked -> {
-              loading.countDown();
-              return load;
-            });
+        Loader.async(asked -> {
+          loading.countDown();
+          return load;
+        });
     CompletableFuture<?>[] callers = new CompletableFuture<?>[CALLERS];
     CompletableFuture<byte @Nullable []> last = all.getAsync(key, loader, miss);
     loading.await();

@@ -90,9 +90,8 @@ final class MarkdownTables {
     }
     benchmarksByMachine.remove(firstMachine);
     StringBuilder text = new StringBuilder("The benchmarks ran" + firstMachine + ".");
-    benchmarksByMachine.forEach(
-        (machine, benchmarks) ->
-            text.append(" However, " + names(benchmarks) + " ran" + machine + "."));
+    benchmarksByMachine.forEach((machine, benchmarks) ->
+        text.append(" However, " + names(benchmarks) + " ran" + machine + "."));
     text.append("\n\n");
     text.append(
         String.format(
@@ -143,9 +142,8 @@ final class MarkdownTables {
     String rows =
         lines.stream()
             .filter(line -> line.benchmark().equals(benchmark.title()))
-            .map(
-                line ->
-                    row(List.of(line.label(), Table.paddockCell(line), Table.baselineCell(line))))
+            .map(line ->
+                row(List.of(line.label(), Table.paddockCell(line), Table.baselineCell(line))))
             .collect(Collectors.joining());
     List<String> columns = List.of(title + " (`" + benchmark.title() + "`)", "Paddock", "Baseline");
     return rows.isEmpty() ? "" : "\n" + header(columns) + rows;
@@ -266,9 +264,8 @@ final class MarkdownTables {
 
   private static String row(List<String> cells) {
     return cells.stream()
-        .map(
-            cell ->
-                cell.equals("-") ? "" : cell.replace(" /s", "/s").replaceAll("(?<=\\d) us", " µs"))
+        .map(cell ->
+            cell.equals("-") ? "" : cell.replace(" /s", "/s").replaceAll("(?<=\\d) us", " µs"))
         .collect(Collectors.joining(" | ", "| ", " |\n"));
   }
 }

@@ -265,13 +265,12 @@ public final class UserServerBenchmark implements AutoCloseable {
       byte[] claim = registerBaselineKey("claim" + keyCount);
       double our = timeMicros(() -> caches.get(0).get(key, asked -> VALUE));
       double their =
-          timeMicros(
-              () -> {
-                if (redis.get(bare) == null) {
-                  redis.set(claim, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS));
-                  redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
-                }
-              });
+          timeMicros(() -> {
+            if (redis.get(bare) == null) {
+              redis.set(claim, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS));
+              redis.set(bare, VALUE, SetArgs.Builder.px(KEY_TTL_MILLIS));
+            }
+          });
       if (i >= 0) {
         ours[i] = our;
         theirs[i] = their;
@@ -381,14 +380,13 @@ public final class UserServerBenchmark implements AutoCloseable {
         Lease mine = locks.get(0).tryAcquire(leaseName, options).orElseThrow();
         LeaseLock waiting = locks.get(1);
         Future<Long> theirTurn =
-            other.submit(
-                () -> {
-                  Lease got = waiting.tryAcquire(leaseName, options).orElseThrow();
-                  long at = System.nanoTime();
-                  lastToken = got.fencingToken();
-                  got.release();
-                  return at;
-                });
+            other.submit(() -> {
+              Lease got = waiting.tryAcquire(leaseName, options).orElseThrow();
+              long at = System.nanoTime();
+              lastToken = got.fencingToken();
+              got.release();
+              return at;
+            });
         pause();
         long released = System.nanoTime();
         mine.release();
@@ -396,13 +394,12 @@ public final class UserServerBenchmark implements AutoCloseable {
 
         redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS));
         Future<Long> bareTurn =
-            other.submit(
-                () -> {
-                  while (redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS)) == null) {
-                    TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextLong(20, 81));
-                  }
-                  return System.nanoTime();
-                });
+            other.submit(() -> {
+              while (redis.set(lock, VALUE, SetArgs.Builder.nx().px(KEY_TTL_MILLIS)) == null) {
+                TimeUnit.MILLISECONDS.sleep(ThreadLocalRandom.current().nextLong(20, 81));
+              }
+              return System.nanoTime();
+            });
         pause();
         long freed = System.nanoTime();
         byte[][] keys = {lock};

@@ -70,12 +70,11 @@ final class Worker implements AutoCloseable {
 
   /** The caller threads. They are kept alive because {@link CpuClock} only counts live threads. */
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(
-          task -> {
-            Thread thread = new Thread(task, "caller");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newCachedThreadPool(task -> {
+        Thread thread = new Thread(task, "caller");
+        thread.setDaemon(true);
+        return thread;
+      });
 
   Worker(String uri) {
     this.uri = uri;
@@ -195,31 +194,29 @@ final class Worker implements AutoCloseable {
       int mine = i;
       String key = request.oneKey() ? "hot" : "hit-" + mine;
       reader.store(key, Payload.value());
-      tasks.add(
-          () -> {
-            go.await();
-            long count = 0;
-            do {
-              byte[] value = reader.read(key, none);
-              if (value == null || value.length != Payload.BYTES) {
-                throw new IllegalStateException("a read did not return the stored value");
-              }
-              count++;
-            } while (!over.get());
-            reads[mine] = count;
-            endNanos[mine] = System.nanoTime();
-            return null;
-          });
+      tasks.add(() -> {
+        go.await();
+        long count = 0;
+        do {
+          byte[] value = reader.read(key, none);
+          if (value == null || value.length != Payload.BYTES) {
+            throw new IllegalStateException("a read did not return the stored value");
+          }
+          count++;
+        } while (!over.get());
+        reads[mine] = count;
+        endNanos[mine] = System.nanoTime();
+        return null;
+      });
     }
     long[] startNanos = new long[1];
-    tasks.add(
-        () -> {
-          startNanos[0] = System.nanoTime();
-          go.countDown();
-          TimeUnit.MILLISECONDS.sleep(request.millis());
-          over.set(true);
-          return null;
-        });
+    tasks.add(() -> {
+      startNanos[0] = System.nanoTime();
+      go.countDown();
+      TimeUnit.MILLISECONDS.sleep(request.millis());
+      over.set(true);
+      return null;
+    });
     runConcurrently(tasks);
     long lastNanos = startNanos[0];
     for (long end : endNanos) {
@@ -244,15 +241,14 @@ final class Worker implements AutoCloseable {
     double[] nanos = new double[request.count()];
     List<Callable<Void>> tasks = new ArrayList<>();
     for (int i = 0; i < request.threads(); i++) {
-      tasks.add(
-          () -> {
-            for (int n = next.getAndIncrement(); n < request.count(); n = next.getAndIncrement()) {
-              long start = System.nanoTime();
-              reader.read(request.prefix() + n, source);
-              nanos[n] = System.nanoTime() - start;
-            }
-            return null;
-          });
+      tasks.add(() -> {
+        for (int n = next.getAndIncrement(); n < request.count(); n = next.getAndIncrement()) {
+          long start = System.nanoTime();
+          reader.read(request.prefix() + n, source);
+          nanos[n] = System.nanoTime() - start;
+        }
+        return null;
+      });
     }
     long start = System.nanoTime();
     runConcurrently(tasks);
@@ -327,16 +323,15 @@ final class Worker implements AutoCloseable {
     List<Callable<Void>> tasks = new ArrayList<>();
     for (int i = 0; i < request.callers(); i++) {
       int mine = i;
-      tasks.add(
-          () -> {
-            WallClock.sleepUntil(request.startAtMicros());
-            byte[] value = reader.read(request.key(), source);
-            answers[mine] = WallClock.nowMicros();
-            if (value == null || value.length != Payload.BYTES) {
-              throw new IllegalStateException("a read did not return the loaded value");
-            }
-            return null;
-          });
+      tasks.add(() -> {
+        WallClock.sleepUntil(request.startAtMicros());
+        byte[] value = reader.read(request.key(), source);
+        answers[mine] = WallClock.nowMicros();
+        if (value == null || value.length != Payload.BYTES) {
+          throw new IllegalStateException("a read did not return the loaded value");
+        }
+        return null;
+      });
     }
     runConcurrently(tasks);
     // Delay the reply, so that it takes no CPU from JVMs whose callers are still waiting.
@@ -365,16 +360,15 @@ final class Worker implements AutoCloseable {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch deleted = new CountDownLatch(1);
     Future<byte[]> first =
-        threads.submit(
-            () ->
-                reader.read(
-                    key,
-                    () -> {
-                      loading.countDown();
-                      // Limit the wait, because some libraries block an invalidation during a load.
-                      awaitAtMost(deleted, RACE_WAIT_MILLIS);
-                      return old;
-                    }));
+        threads.submit(() ->
+            reader.read(
+                key,
+                () -> {
+                  loading.countDown();
+                  // Limit the wait, because some libraries block an invalidation during a load.
+                  awaitAtMost(deleted, RACE_WAIT_MILLIS);
+                  return old;
+                }));
     loading.await();
     reader.invalidate(key);
     deleted.countDown();
@@ -397,15 +391,14 @@ final class Worker implements AutoCloseable {
     Locker locker = locker(request.contender());
     double[] nanos = new double[request.count()];
     runConcurrently(
-        List.of(
-            () -> {
-              for (int i = 0; i < nanos.length; i++) {
-                long start = System.nanoTime();
-                locker.acquire(request.name()).release();
-                nanos[i] = System.nanoTime() - start;
-              }
-              return null;
-            }));
+        List.of(() -> {
+          for (int i = 0; i < nanos.length; i++) {
+            long start = System.nanoTime();
+            locker.acquire(request.name()).release();
+            nanos[i] = System.nanoTime() - start;
+          }
+          return null;
+        }));
     return new Reply.LockTime(Pairs.median(nanos));
   }
 
@@ -416,23 +409,22 @@ final class Worker implements AutoCloseable {
     ConcurrentLinkedQueue<Hold> holds = new ConcurrentLinkedQueue<>();
     List<Callable<Void>> tasks = new ArrayList<>();
     for (int i = 0; i < request.threads(); i++) {
-      tasks.add(
-          () -> {
-            WallClock.sleepUntil(request.startAtMicros());
-            do {
-              long asked = WallClock.nowMicros();
-              Locker.HeldLock held = locker.acquire(request.name());
-              long began = WallClock.nowMicros();
-              park(request.holdMicros());
-              holds.add(new Hold(asked, began, WallClock.nowMicros(), held.token()));
-              held.release();
-              park(request.pauseMicros());
-              if (request.randomPauseMicros() > 0) {
-                park(ThreadLocalRandom.current().nextLong(request.randomPauseMicros()));
-              }
-            } while (WallClock.nowMicros() < endMicros);
-            return null;
-          });
+      tasks.add(() -> {
+        WallClock.sleepUntil(request.startAtMicros());
+        do {
+          long asked = WallClock.nowMicros();
+          Locker.HeldLock held = locker.acquire(request.name());
+          long began = WallClock.nowMicros();
+          park(request.holdMicros());
+          holds.add(new Hold(asked, began, WallClock.nowMicros(), held.token()));
+          held.release();
+          park(request.pauseMicros());
+          if (request.randomPauseMicros() > 0) {
+            park(ThreadLocalRandom.current().nextLong(request.randomPauseMicros()));
+          }
+        } while (WallClock.nowMicros() < endMicros);
+        return null;
+      });
     }
     runConcurrently(tasks);
     return new Reply.Acquisitions(List.copyOf(holds), CpuClock.nanos() - cpuBefore);
@@ -473,11 +465,10 @@ final class Worker implements AutoCloseable {
     CompletableFuture<byte[]> gate = new CompletableFuture<>();
     AtomicInteger loads = new AtomicInteger();
     Loader<String, byte[]> held =
-        Loader.async(
-            key -> {
-              loads.incrementAndGet();
-              return gate;
-            });
+        Loader.async(key -> {
+          loads.incrementAndGet();
+          return gate;
+        });
     List<CompletableFuture<?>> views = new ArrayList<>();
     for (int i = 0; i < inFlightLoads; i++) {
       views.add(cache.getAsync("flight-" + i, held));
@@ -506,13 +497,12 @@ final class Worker implements AutoCloseable {
       CompletableFuture<?> unused =
           cache
               .getAsync(prefix + i, loader)
-              .whenComplete(
-                  (read, error) -> {
-                    if (error != null) {
-                      failures.add(error);
-                    }
-                    open.release();
-                  });
+              .whenComplete((read, error) -> {
+                if (error != null) {
+                  failures.add(error);
+                }
+                open.release();
+              });
     }
     open.acquire(MAX_CONCURRENT_READS);
     Throwable failure = failures.peek();

@@ -54,13 +54,11 @@ final class BenchmarkCommandTest {
             "between 1 and 100",
             "--publish=run.json --quick",
             "cannot be combined")
-        .forEach(
-            (args, message) -> {
-              StringWriter err = new StringWriter();
-              assertThat(line.setErr(new PrintWriter(err)).execute(args.split(" ", -1)))
-                  .isEqualTo(2);
-              assertThat(err.toString()).contains(message);
-            });
+        .forEach((args, message) -> {
+          StringWriter err = new StringWriter();
+          assertThat(line.setErr(new PrintWriter(err)).execute(args.split(" ", -1))).isEqualTo(2);
+          assertThat(err.toString()).contains(message);
+        });
   }
 
   @Test

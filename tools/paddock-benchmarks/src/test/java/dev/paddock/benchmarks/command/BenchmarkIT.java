@@ -304,10 +304,9 @@ final class BenchmarkIT {
 
     assertThat(report.get("lines").values())
         .hasSize(15)
-        .allSatisfy(
-            line ->
-                assertThat(List.of(line.get("paddock").asInt(), line.get("baseline").asInt()))
-                    .isSubsetOf(0, 1));
+        .allSatisfy(line ->
+            assertThat(List.of(line.get("paddock").asInt(), line.get("baseline").asInt()))
+                .isSubsetOf(0, 1));
   }
 
   @Tag("full")

@@ -175,12 +175,11 @@ final class CacheCall {
   }
 
   CompletableFuture<@Nullable String> checkRead(CompletableFuture<@Nullable String> future) {
-    return future.whenComplete(
-        (value, error) -> {
-          onAnswer(value, error);
-          if (error == null) {
-            checkValue(value);
-          }
-        });
+    return future.whenComplete((value, error) -> {
+      onAnswer(value, error);
+      if (error == null) {
+        checkValue(value);
+      }
+    });
   }
 }

@@ -90,14 +90,13 @@ final class CacheFinalChecks {
     first
         .cache()
         .invalidateAsync(KEY)
-        .whenComplete(
-            (nothing, error) -> {
-              call.onAnswer(null, error);
-              invalidated[0] = error == null;
-              if (error == null) {
-                first.onWriteSucceeded(begun, false);
-              }
-            });
+        .whenComplete((nothing, error) -> {
+          call.onAnswer(null, error);
+          invalidated[0] = error == null;
+          if (error == null) {
+            first.onWriteSucceeded(begun, false);
+          }
+        });
     if (!world.runUntil(Duration.ofSeconds(5), () -> !call.isPending())) {
       world.reportViolation(Invariant.I6, "the last invalidate was not answered");
       return;

@@ -52,35 +52,33 @@ final class CacheLoaders {
         context.coolDown(world.choices.zeroOrMillis(50, 1_000));
       }
       long latest = world.server.redis.clockMillis() + world.config().tagSkew().toMillis();
-      return this.<@Nullable String>load(
-          version ->
-              world.values.expectStartBy(
-                  latest,
-                  world.values.newLoadResult(
-                      version, world.config(), options, context, world.isFaultFree())));
+      return this.<@Nullable String>load(version ->
+          world.values.expectStartBy(
+              latest,
+              world.values.newLoadResult(
+                  version, world.config(), options, context, world.isFaultFree())));
     };
   }
 
   /** Like {@link #loader}, but loads all keys with one query. */
   AsyncBulkLoader<String, String> bulkLoader(CallOptions<String, String> options) {
     return (keys, context) ->
-        load(
-            version -> {
-              Map<String, String> found = new HashMap<>();
-              for (String key : keys) {
-                String value =
-                    world.values.newLoadResult(
-                        version, world.config(), options, context.of(key), world.isFaultFree());
-                if (!world.isFaultFree() && world.choices.shouldUseRarely("BulkContext.failed")) {
-                  context.failed(key, new IllegalStateException("source failed"));
-                } else if (world.choices.shouldUse("BulkContext.loaded")) {
-                  context.loaded(key, value);
-                } else if (value != null) {
-                  found.put(key, value);
-                }
-              }
-              return found;
-            });
+        load(version -> {
+          Map<String, String> found = new HashMap<>();
+          for (String key : keys) {
+            String value =
+                world.values.newLoadResult(
+                    version, world.config(), options, context.of(key), world.isFaultFree());
+            if (!world.isFaultFree() && world.choices.shouldUseRarely("BulkContext.failed")) {
+              context.failed(key, new IllegalStateException("source failed"));
+            } else if (world.choices.shouldUse("BulkContext.loaded")) {
+              context.loaded(key, value);
+            } else if (value != null) {
+              found.put(key, value);
+            }
+          }
+          return found;
+        });
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> load(LongFunction<T> answer) {
@@ -111,16 +109,15 @@ final class CacheLoaders {
     world.scheduler.after(
         takes,
         () ->
-            machine.receive(
-                () -> {
-                  running--;
-                  world.trace.add(name, machine, () -> "load ends" + (fails ? ", failed" : ""));
-                  if (fails) {
-                    result.completeExceptionally(new IllegalStateException("source failed"));
-                  } else {
-                    result.complete(answer.apply(version[0]));
-                  }
-                }));
+            machine.receive(() -> {
+              running--;
+              world.trace.add(name, machine, () -> "load ends" + (fails ? ", failed" : ""));
+              if (fails) {
+                result.completeExceptionally(new IllegalStateException("source failed"));
+              } else {
+                result.complete(answer.apply(version[0]));
+              }
+            }));
     return result;
   }
 }

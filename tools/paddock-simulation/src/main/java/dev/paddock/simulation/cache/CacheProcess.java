@@ -90,18 +90,17 @@ final class CacheProcess {
             new ProcessConnection(machine, connection),
             machine,
             new StoreOptions(CONNECT_TIMEOUT, world.settings.commandTimeout))
-        .whenComplete(
-            (store, error) -> {
-              if (machine.isDead()) {
-                return;
-              }
-              if (store == null) {
-                connection.close();
-                world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
-                return;
-              }
-              build((environment, options) -> store);
-            });
+        .whenComplete((store, error) -> {
+          if (machine.isDead()) {
+            return;
+          }
+          if (store == null) {
+            connection.close();
+            world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
+            return;
+          }
+          build((environment, options) -> store);
+        });
   }
 
   private void build(StoreFactory store) {

@@ -69,12 +69,11 @@ public final class VersionOracle {
       putEndTimes.put(begun, ++logicalClock);
     }
     long[] certain = {begun.version()};
-    putEndTimes.forEach(
-        (put, ended) -> {
-          if (ended > begun.tick()) {
-            certain[0] = Math.min(certain[0], put.version());
-          }
-        });
+    putEndTimes.forEach((put, ended) -> {
+      if (ended > begun.tick()) {
+        certain[0] = Math.min(certain[0], put.version());
+      }
+    });
     return certain[0];
   }
 

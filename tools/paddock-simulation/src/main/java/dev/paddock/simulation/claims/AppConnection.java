@@ -194,11 +194,10 @@ final class AppConnection extends RedisDeleter {
         machine.schedule(
             () -> reply.completeExceptionally(new TimeoutException()),
             world.settings.commandTimeout.toNanos());
-    reply.whenComplete(
-        (value, failure) -> {
-          timeout.cancel();
-          machine.receive(world::recordIdleProcesses);
-        });
+    reply.whenComplete((value, failure) -> {
+      timeout.cancel();
+      machine.receive(world::recordIdleProcesses);
+    });
     return reply;
   }
 }

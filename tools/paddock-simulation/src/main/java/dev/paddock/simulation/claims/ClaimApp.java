@@ -89,16 +89,15 @@ final class ClaimApp {
   private CompletableFuture<Boolean> get(String key, long start) {
     return redis
         .get(key)
-        .handle(
-            (found, failure) -> {
-              if (failure != null) {
-                return loadWithoutRedis(key, start);
-              }
-              protector.onRead(bytes(key), found != null);
-              return found == null
-                  ? loadOrWait(key, start, SharingScope.FLEET, null)
-                  : onHit(key, start, found);
-            })
+        .handle((found, failure) -> {
+          if (failure != null) {
+            return loadWithoutRedis(key, start);
+          }
+          protector.onRead(bytes(key), found != null);
+          return found == null
+              ? loadOrWait(key, start, SharingScope.FLEET, null)
+              : onHit(key, start, found);
+        })
         .thenCompose(next -> next);
   }
 
@@ -239,21 +238,20 @@ final class ClaimApp {
     Value value = load.value;
     return load.open
         .fill(bytes(value.text), world.ttl, DONE, false)
-        .thenCompose(
-            fill -> {
-              pod.trace(() -> "the fill of " + value.text + " is " + fill);
-              if (fill != Grant.Fill.UNPROTECTED && fill != Grant.Fill.FAILED) {
-                return DONE;
-              }
-              if (world.healthy) {
-                world.reportViolation(Invariant.I10, "a fill on a healthy store is " + fill);
-              }
-              if (value.fromEarlyRefresh) {
-                return DONE;
-              }
-              value.unprotected = true;
-              return redis.set(CALLER, value.key, value.text).handle((ignored, failure) -> true);
-            });
+        .thenCompose(fill -> {
+          pod.trace(() -> "the fill of " + value.text + " is " + fill);
+          if (fill != Grant.Fill.UNPROTECTED && fill != Grant.Fill.FAILED) {
+            return DONE;
+          }
+          if (world.healthy) {
+            world.reportViolation(Invariant.I10, "a fill on a healthy store is " + fill);
+          }
+          if (value.fromEarlyRefresh) {
+            return DONE;
+          }
+          value.unprotected = true;
+          return redis.set(CALLER, value.key, value.text).handle((ignored, failure) -> true);
+        });
   }
 
   void put(String key) {
@@ -329,13 +327,12 @@ final class ClaimApp {
         // Pause twice, because a freeze can end one pause together with the engine's timer.
         .thenCompose(due -> pause(REPEAT_TOLERANCE_NANOS))
         .thenCompose(late -> pause(REPEAT_TOLERANCE_NANOS))
-        .thenRun(
-            () -> {
-              // A later eviction replaces the repeat, and a shutdown sends it early.
-              if (latestRepeats.remove(range, repeats) && world.pods.contains(pod)) {
-                repeats.forEach(repeat -> repeat.returnedAt = history.tick());
-              }
-            });
+        .thenRun(() -> {
+          // A later eviction replaces the repeat, and a shutdown sends it early.
+          if (latestRepeats.remove(range, repeats) && world.pods.contains(pod)) {
+            repeats.forEach(repeat -> repeat.returnedAt = history.tick());
+          }
+        });
     writes.evictAgainAfter(range, redis, delay);
   }
 
@@ -399,16 +396,15 @@ final class ClaimApp {
         .revoke()
         .thenCompose(revoked -> write.whenReadyToSend())
         .thenCompose(turn -> command.get())
-        .handle(
-            (ignored, failure) -> {
-              if (failure == null) {
-                write.succeeded();
-              } else {
-                write.recordFailure(failure);
-              }
-              recordOutcome(begun, failure);
-              return true;
-            })
+        .handle((ignored, failure) -> {
+          if (failure == null) {
+            write.succeeded();
+          } else {
+            write.recordFailure(failure);
+          }
+          recordOutcome(begun, failure);
+          return true;
+        })
         .thenCompose(ended -> afterWrite(begun));
   }
 
@@ -431,16 +427,15 @@ final class ClaimApp {
       pod.call(
           "its next call",
           pauseUpTo(next == 0 ? 0 : 4)
-              .thenRun(
-                  () -> {
-                    if (world.pods.contains(pod)) {
-                      if (next == 2) {
-                        put(key);
-                      } else {
-                        read(key);
-                      }
-                    }
-                  }));
+              .thenRun(() -> {
+                if (world.pods.contains(pod)) {
+                  if (next == 2) {
+                    put(key);
+                  } else {
+                    read(key);
+                  }
+                }
+              }));
     }
     return DONE;
   }

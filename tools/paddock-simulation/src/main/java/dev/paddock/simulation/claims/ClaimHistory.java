@@ -331,12 +331,10 @@ final class ClaimHistory {
 
   private boolean isSuperseded(Write put) {
     return writes.stream()
-        .anyMatch(
-            other ->
-                other.pod.equals(put.pod)
-                    && other.key.equals(put.key)
-                    && (other.effect == Effect.REPEAT ? other.returnedAt : other.begunAt)
-                        > put.begunAt
-                    && other.effect != Effect.FENCE);
+        .anyMatch(other ->
+            other.pod.equals(put.pod)
+                && other.key.equals(put.key)
+                && (other.effect == Effect.REPEAT ? other.returnedAt : other.begunAt) > put.begunAt
+                && other.effect != Effect.FENCE);
   }
 }

@@ -57,18 +57,14 @@ final class ChangeLogRoute implements DeliveryRoute {
     long readsBefore = reads;
     return log.isUnchanged(
             List.of(target.target().bytes(), CACHE), sinceNanos, ChangeLog.ANONYMOUS_WRITER, target)
-        .thenApply(
-            unchanged -> {
-              if (available
-                  && unchanged
-                  && logCommands == commandsBefore
-                  && reads < readsBefore + 2) {
-                world.reportViolation(
-                    Invariant.I31,
-                    pod.name + " passed " + key + " before its shard had answered twice");
-              }
-              return unchanged;
-            });
+        .thenApply(unchanged -> {
+          if (available && unchanged && logCommands == commandsBefore && reads < readsBefore + 2) {
+            world.reportViolation(
+                Invariant.I31,
+                pod.name + " passed " + key + " before its shard had answered twice");
+          }
+          return unchanged;
+        });
   }
 
   @Override

@@ -81,12 +81,11 @@ public final class ChangeLogWorld extends OutboxWorld {
 
   @Override
   protected void afterCommand(RedisRequest request, @Nullable Object reply) {
-    routes.forEach(
-        (pod, route) -> {
-          if (pod.connectionName.equals(request.client())) {
-            route.onExecuted(RedisText.name(request));
-          }
-        });
+    routes.forEach((pod, route) -> {
+      if (pod.connectionName.equals(request.client())) {
+        route.onExecuted(RedisText.name(request));
+      }
+    });
   }
 
   @Override
@@ -127,16 +126,15 @@ public final class ChangeLogWorld extends OutboxWorld {
           boolean unlogged = routes.values().stream().anyMatch(each -> each.hasUnloggedChange);
           return route(pod)
               .isUnchanged(key, snapshot.startNanos)
-              .thenCompose(
-                  unchanged -> {
-                    pod.trace(() -> "finds " + snapshot.value + (unchanged ? " current" : " late"));
-                    if (!unchanged) {
-                      context.skipCaching();
-                    } else if (unlogged || !route(pod).log.isAvailable()) {
-                      uncheckedValues.add(snapshot.value);
-                    }
-                    return source.<@Nullable String>completeLater(pod, snapshot.value);
-                  });
+              .thenCompose(unchanged -> {
+                pod.trace(() -> "finds " + snapshot.value + (unchanged ? " current" : " late"));
+                if (!unchanged) {
+                  context.skipCaching();
+                } else if (unlogged || !route(pod).log.isAvailable()) {
+                  uncheckedValues.add(snapshot.value);
+                }
+                return source.<@Nullable String>completeLater(pod, snapshot.value);
+              });
         };
     var unused = pod.call("get " + snapshot.value, pod.cache().getAsync(snapshot.row.key, loader));
   }

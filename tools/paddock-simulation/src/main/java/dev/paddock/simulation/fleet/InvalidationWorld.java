@@ -80,13 +80,12 @@ final class InvalidationWorld extends FleetWorld {
     // returnWhenQueued, the call returns normally and only failedPuts shows the failure.
     return cache
         .putAsync(row.key, row.value(), options)
-        .whenComplete(
-            (nothing, error) ->
-                scheduler.after(
-                    error == null && pod.failedPuts == failedBefore
-                        ? 0
-                        : Duration.ofSeconds(4).toNanos(),
-                    () -> row.oracle.endPut(put)));
+        .whenComplete((nothing, error) ->
+            scheduler.after(
+                error == null && pod.failedPuts == failedBefore
+                    ? 0
+                    : Duration.ofSeconds(4).toNanos(),
+                () -> row.oracle.endPut(put)));
   }
 
   /** Changes the rows in the source, and then invalidates or updates the cache. */
@@ -98,21 +97,20 @@ final class InvalidationWorld extends FleetWorld {
     CompletableFuture<@Nullable Void> done = pod.call(change.toString(), send.get());
     for (SourceRow row : change.rows()) {
       VersionOracle.WriteStart begun = row.oracle.beginWrite();
-      done.whenComplete(
-          (nothing, error) -> {
-            long version = row.oracle.endWriteAndGetMinVersion(begun);
-            row.raiseOwnMinVersion(pod, begun, version);
-            if (error == null && !(lenient && pod.queuedInvalidations > queuedBefore)) {
-              scheduler.after(
-                  invalidationLag(pod, change.byTag()).toNanos(),
-                  () -> row.oracle.raiseMinVersion(begun, version));
-            } else if (error == null || !pod.droppedInvalidation) {
-              queued.add(new QueuedWrite(pod, row, begun, version));
-            }
-            if (pods.contains(pod) && random.nextInt(4) == 0) {
-              source.get(pod, row, pod.cache().options());
-            }
-          });
+      done.whenComplete((nothing, error) -> {
+        long version = row.oracle.endWriteAndGetMinVersion(begun);
+        row.raiseOwnMinVersion(pod, begun, version);
+        if (error == null && !(lenient && pod.queuedInvalidations > queuedBefore)) {
+          scheduler.after(
+              invalidationLag(pod, change.byTag()).toNanos(),
+              () -> row.oracle.raiseMinVersion(begun, version));
+        } else if (error == null || !pod.droppedInvalidation) {
+          queued.add(new QueuedWrite(pod, row, begun, version));
+        }
+        if (pods.contains(pod) && random.nextInt(4) == 0) {
+          source.get(pod, row, pod.cache().options());
+        }
+      });
     }
   }
 

@@ -121,12 +121,11 @@ final class LimitWorld extends FleetWorld {
   private AsyncBulkLoader<String, String> bulkLoader(Pod pod, int level) {
     return (wanted, context) ->
         load(pod, level, wanted.toString())
-            .thenApply(
-                done -> {
-                  Map<String, String> found = new HashMap<>();
-                  wanted.forEach(key -> found.put(key, key));
-                  return found;
-                });
+            .thenApply(done -> {
+              Map<String, String> found = new HashMap<>();
+              wanted.forEach(key -> found.put(key, key));
+              return found;
+            });
   }
 
   private CompletableFuture<?> load(Pod pod, int level, String what) {

@@ -149,15 +149,14 @@ public class OutboxWorld extends FleetWorld {
     for (SourceRow row : change.rows()) {
       VersionOracle.WriteStart begun = row.oracle.beginWrite();
       var unused =
-          delivered.thenAccept(
-              confirmed -> {
-                row.raiseOwnMinVersion(pod, begun, begun.version());
-                if (confirmed) {
-                  scheduler.after(
-                      invalidationLag(pod, change.byTag()).toNanos(),
-                      () -> row.oracle.onWriteSucceeded(begun));
-                }
-              });
+          delivered.thenAccept(confirmed -> {
+            row.raiseOwnMinVersion(pod, begun, begun.version());
+            if (confirmed) {
+              scheduler.after(
+                  invalidationLag(pod, change.byTag()).toNanos(),
+                  () -> row.oracle.onWriteSucceeded(begun));
+            }
+          });
     }
   }
 

@@ -87,15 +87,14 @@ public final class Pod {
     connection = raw;
     StoreOptions options = new StoreOptions(Duration.ofSeconds(2), world.settings.commandTimeout);
     RedisFillStore.openAsync(new ProcessConnection(machine, raw), machine, options)
-        .whenComplete(
-            (store, error) -> {
-              if (store == null) {
-                raw.close();
-                machine.schedule(this::open, Duration.ofMillis(200).toNanos());
-              } else {
-                machine.receive(() -> build((environment, unused) -> store));
-              }
-            });
+        .whenComplete((store, error) -> {
+          if (store == null) {
+            raw.close();
+            machine.schedule(this::open, Duration.ofMillis(200).toNanos());
+          } else {
+            machine.receive(() -> build((environment, unused) -> store));
+          }
+        });
   }
 
   private void build(StoreFactory store) {
@@ -136,11 +135,10 @@ public final class Pod {
       String what, CompletableFuture<T> answer) {
     trace(() -> what);
     unansweredCalls++;
-    return answer.whenComplete(
-        (value, error) -> {
-          unansweredCalls--;
-          trace(() -> what + " is answered: " + (error == null ? value : error));
-        });
+    return answer.whenComplete((value, error) -> {
+      unansweredCalls--;
+      trace(() -> what + " is answered: " + (error == null ? value : error));
+    });
   }
 
   void close() {

@@ -130,29 +130,28 @@ final class Source {
     String what = verb + " " + row.key;
     var unused =
         pod.call(what, answer)
-            .thenAccept(
-                value -> {
-                  if (value == null
-                      || value.equals(DrawnOptions.FALLBACK)
-                      || rollbacks != row.oracle.redisRollbacks()) {
-                    return;
-                  }
-                  long version = Values.versionOf(value);
-                  long floor = pod.lastReadFailureNanos < began ? Math.max(own, fleet) : own;
-                  if (version < floor) {
-                    world.reportViolation(
-                        invariant,
-                        what
-                            + " of "
-                            + pod.name
-                            + " returned version "
-                            + version
-                            + " after "
-                            + (version < own ? "its own" : "an")
-                            + " invalidation for version "
-                            + floor);
-                  }
-                });
+            .thenAccept(value -> {
+              if (value == null
+                  || value.equals(DrawnOptions.FALLBACK)
+                  || rollbacks != row.oracle.redisRollbacks()) {
+                return;
+              }
+              long version = Values.versionOf(value);
+              long floor = pod.lastReadFailureNanos < began ? Math.max(own, fleet) : own;
+              if (version < floor) {
+                world.reportViolation(
+                    invariant,
+                    what
+                        + " of "
+                        + pod.name
+                        + " returned version "
+                        + version
+                        + " after "
+                        + (version < own ? "its own" : "an")
+                        + " invalidation for version "
+                        + floor);
+              }
+            });
   }
 
   private AsyncLoader<String, String> loader(Pod pod) {

@@ -48,16 +48,14 @@ final class CronJobs {
     return instance
         .lock()
         .tryAcquireAsync(LeaseServers.LOCK_NAME, job.options)
-        .thenCompose(
-            lease ->
-                lease.isPresent()
-                    ? claim.claim(lease.get())
-                    : CompletableFuture.completedFuture(Optional.<Lease>empty()))
-        .thenCompose(
-            lease ->
-                lease.isPresent()
-                    ? run(firing, claim, job, lease.get(), work)
-                    : CompletableFuture.completedFuture(false));
+        .thenCompose(lease ->
+            lease.isPresent()
+                ? claim.claim(lease.get())
+                : CompletableFuture.completedFuture(Optional.<Lease>empty()))
+        .thenCompose(lease ->
+            lease.isPresent()
+                ? run(firing, claim, job, lease.get(), work)
+                : CompletableFuture.completedFuture(false));
   }
 
   private CompletionStage<Boolean> run(

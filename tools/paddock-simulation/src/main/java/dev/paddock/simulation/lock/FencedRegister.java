@@ -63,32 +63,31 @@ final class FencedRegister {
     send(
             process.registerConnection(),
             FencedWrite.set(REGISTER, value.getBytes(UTF_8), null, lease))
-        .whenComplete(
-            (outcome, error) -> {
-              world.trace.add(
-                  process.name,
-                  process.machine,
-                  () -> value + ": " + (error == null ? outcome : error));
-              if (error != null) {
-                return;
-              }
-              boolean accepted = outcome.accepted();
-              history.set(
-                  index,
-                  new Linearizability.Operation<>(
-                      process.name
-                          + " writes "
-                          + value
-                          + " under "
-                          + token
-                          + (accepted ? ", accepted" : ", rejected"),
-                      began,
-                      world.scheduler.now(),
-                      (state, open) ->
-                          accepts(state, token, id) != accepted
-                              ? null
-                              : accepted ? new Register(token, id, value) : state));
-            });
+        .whenComplete((outcome, error) -> {
+          world.trace.add(
+              process.name,
+              process.machine,
+              () -> value + ": " + (error == null ? outcome : error));
+          if (error != null) {
+            return;
+          }
+          boolean accepted = outcome.accepted();
+          history.set(
+              index,
+              new Linearizability.Operation<>(
+                  process.name
+                      + " writes "
+                      + value
+                      + " under "
+                      + token
+                      + (accepted ? ", accepted" : ", rejected"),
+                  began,
+                  world.scheduler.now(),
+                  (state, open) ->
+                      accepts(state, token, id) != accepted
+                          ? null
+                          : accepted ? new Register(token, id, value) : state));
+        });
   }
 
   private static boolean accepts(Register state, long token, String id) {
@@ -99,24 +98,22 @@ final class FencedRegister {
   private static CompletionStage<FenceOutcome> send(ProcessConnection to, FencedWrite write) {
     CompletableFuture<FenceOutcome> result = new CompletableFuture<>();
     to.evalsha(write.sha1(), write.keys(), write.args())
-        .whenComplete(
-            (reply, error) -> {
-              if (error == null) {
-                result.complete(write.outcome(reply));
-              } else if (String.valueOf(error.getMessage()).contains("NOSCRIPT")) {
-                to.eval(write.script(), write.keys(), write.args())
-                    .whenComplete(
-                        (again, failure) -> {
-                          if (failure == null) {
-                            result.complete(write.outcome(again));
-                          } else {
-                            result.completeExceptionally(failure);
-                          }
-                        });
-              } else {
-                result.completeExceptionally(error);
-              }
-            });
+        .whenComplete((reply, error) -> {
+          if (error == null) {
+            result.complete(write.outcome(reply));
+          } else if (String.valueOf(error.getMessage()).contains("NOSCRIPT")) {
+            to.eval(write.script(), write.keys(), write.args())
+                .whenComplete((again, failure) -> {
+                  if (failure == null) {
+                    result.complete(write.outcome(again));
+                  } else {
+                    result.completeExceptionally(failure);
+                  }
+                });
+          } else {
+            result.completeExceptionally(error);
+          }
+        });
     return result;
   }
 
@@ -125,18 +122,17 @@ final class FencedRegister {
     process
         .registerConnection()
         .get(REGISTER)
-        .whenComplete(
-            (bytes, error) -> {
-              if (error == null) {
-                String seen = bytes == null ? "" : new String(bytes, UTF_8);
-                history.add(
-                    new Linearizability.Operation<>(
-                        process.name + " reads " + seen,
-                        began,
-                        world.scheduler.now(),
-                        (state, open) -> state.value().equals(seen) ? state : null));
-              }
-            });
+        .whenComplete((bytes, error) -> {
+          if (error == null) {
+            String seen = bytes == null ? "" : new String(bytes, UTF_8);
+            history.add(
+                new Linearizability.Operation<>(
+                    process.name + " reads " + seen,
+                    began,
+                    world.scheduler.now(),
+                    (state, open) -> state.value().equals(seen) ? state : null));
+          }
+        });
   }
 
   /** Checks after each fenced write that the highest accepted token has not decreased. */

@@ -105,14 +105,13 @@ public abstract class JobWorld extends World {
 
   private void open(Instance instance) {
     openStore(instance)
-        .whenComplete(
-            (store, error) -> {
-              if (store == null) {
-                instance.machine.schedule(() -> open(instance), REOPEN_DELAY.toNanos());
-              } else {
-                instance.lock = newLock(instance, store);
-              }
-            });
+        .whenComplete((store, error) -> {
+          if (store == null) {
+            instance.machine.schedule(() -> open(instance), REOPEN_DELAY.toNanos());
+          } else {
+            instance.lock = newLock(instance, store);
+          }
+        });
   }
 
   private LeaseLock newLock(Instance instance, LeaseStore store) {
@@ -121,11 +120,10 @@ public abstract class JobWorld extends World {
         .store((environment, options) -> store)
         .environment(instance.machine)
         .commandTimeout(COMMAND_TIMEOUT)
-        .listener(
-            event -> {
-              trace.add("process" + instance.process, instance.machine, event::toString);
-              onEvent(instance, event);
-            })
+        .listener(event -> {
+          trace.add("process" + instance.process, instance.machine, event::toString);
+          onEvent(instance, event);
+        })
         .build();
   }
 

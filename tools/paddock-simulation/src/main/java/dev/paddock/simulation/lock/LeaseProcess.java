@@ -83,25 +83,24 @@ final class LeaseProcess {
     StoreOptions options = new StoreOptions(CONNECT_TIMEOUT, commandTimeout);
     servers
         .openStore(this::connect, machine, options)
-        .whenComplete(
-            (store, error) -> {
-              if (machine.isDead()) {
-                return;
-              }
-              if (store == null) {
-                world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
-                return;
-              }
-              registerConnection = connect(registerServer);
-              lock =
-                  LeaseLock.newBuilder()
-                      .holder("simulation")
-                      .store((environment, given) -> store)
-                      .environment(machine)
-                      .commandTimeout(commandTimeout)
-                      .listener(this::onEvent)
-                      .build();
-            });
+        .whenComplete((store, error) -> {
+          if (machine.isDead()) {
+            return;
+          }
+          if (store == null) {
+            world.scheduler.after(Duration.ofMillis(200).toNanos(), this::open);
+            return;
+          }
+          registerConnection = connect(registerServer);
+          lock =
+              LeaseLock.newBuilder()
+                  .holder("simulation")
+                  .store((environment, given) -> store)
+                  .environment(machine)
+                  .commandTimeout(commandTimeout)
+                  .listener(this::onEvent)
+                  .build();
+        });
   }
 
   private void onEvent(LeaseEvent event) {

@@ -85,14 +85,13 @@ final class RedisJobWorld extends JobWorld {
         new ProcessConnection(
             instance.machine, redis.connect(connectionName(instance.process), networkEnv));
     return RedisLeaseStore.openAsync(connection, instance.machine, STORE_OPTIONS)
-        .thenApply(
-            store ->
-                isLastRelease(instance)
-                    ? new ObservedRedisStore(store, owner -> {}, retentionRules::onRenewalSent)
-                    : new ObservedRedisStore.Retaining(
-                        store,
-                        owner -> retentionRules.onAcquireSent(instance.machine, owner),
-                        retentionRules::onRenewalSent));
+        .thenApply(store ->
+            isLastRelease(instance)
+                ? new ObservedRedisStore(store, owner -> {}, retentionRules::onRenewalSent)
+                : new ObservedRedisStore.Retaining(
+                    store,
+                    owner -> retentionRules.onAcquireSent(instance.machine, owner),
+                    retentionRules::onRenewalSent));
   }
 
   /** Some jobs wait for the lock, which may be handed over to them, and some keep it afterwards. */

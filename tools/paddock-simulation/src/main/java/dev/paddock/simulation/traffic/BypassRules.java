@@ -97,9 +97,8 @@ final class BypassRules {
   private boolean mayHaveFoundValue(TrafficCall call, long since) {
     return key.calls().stream()
         .filter(other -> !other.ranLoad() && other.answer != null)
-        .filter(
-            other ->
-                other.answeredAt >= since && other.answeredAt <= call.missedAt + TOLERANCE_NANOS)
+        .filter(other ->
+            other.answeredAt >= since && other.answeredAt <= call.missedAt + TOLERANCE_NANOS)
         .anyMatch(other -> other.sharesProcess(call) || mayHaveWoken(other, call));
   }
 
@@ -110,10 +109,9 @@ final class BypassRules {
         && finder.answer instanceof String
         && key.calls().stream()
             .filter(call::sharesProcess)
-            .anyMatch(
-                near ->
-                    near.missedAt <= finder.answeredAt + TOLERANCE_NANOS
-                        && near.waitEnd() >= finder.answeredAt);
+            .anyMatch(near ->
+                near.missedAt <= finder.answeredAt + TOLERANCE_NANOS
+                    && near.waitEnd() >= finder.answeredAt);
   }
 
   private static boolean isSoonAfter(TrafficCall load, long time) {

@@ -205,14 +205,13 @@ final class LimitRules {
   private boolean mayHaveFoundQueueFull(TrafficCall call) {
     long now = call.answeredAt;
     return limit.maxQueued()
-        <= count(
-            other ->
-                sharesCache(other, call)
-                    && !other.equals(call)
-                    && other.missedAt <= now
-                    && Math.max(other.missedAt, other.waitEnd())
-                            + (other.awaitedResult() ? TOLERANCE_NANOS : QUEUE_CHECK_NANOS)
-                        >= now);
+        <= count(other ->
+            sharesCache(other, call)
+                && !other.equals(call)
+                && other.missedAt <= now
+                && Math.max(other.missedAt, other.waitEnd())
+                        + (other.awaitedResult() ? TOLERANCE_NANOS : QUEUE_CHECK_NANOS)
+                    >= now);
   }
 
   private boolean sharesCache(TrafficCall one, TrafficCall other) {

@@ -67,11 +67,10 @@ final class SharingRules {
     }
     TrafficCall from =
         key.loads().stream()
-            .filter(
-                load ->
-                    call.answer instanceof String value
-                        ? value.equals(load.ownLoadOutcome)
-                        : TrafficSource.isSameFailure(call.answer, load.ownLoadOutcome))
+            .filter(load ->
+                call.answer instanceof String value
+                    ? value.equals(load.ownLoadOutcome)
+                    : TrafficSource.isSameFailure(call.answer, load.ownLoadOutcome))
             .findAny()
             .orElse(null);
     if (from != null && from.loadStatus == LoadStatus.TIMED_OUT) {
@@ -246,11 +245,10 @@ final class SharingRules {
     return waiter.transaction != null
         && latest.transaction == null
         && key.loads().stream()
-            .anyMatch(
-                load ->
-                    load.loadStatus == LoadStatus.TIMED_OUT
-                        && load.loadEnd > waiter.missedAt - TOLERANCE_NANOS
-                        && load.loadEnd <= waiter.loadStart);
+            .anyMatch(load ->
+                load.loadStatus == LoadStatus.TIMED_OUT
+                    && load.loadEnd > waiter.missedAt - TOLERANCE_NANOS
+                    && load.loadEnd <= waiter.loadStart);
   }
 
   /** Returns whether a transaction with deferred puts may have skipped waiting for a commit. */

@@ -95,20 +95,19 @@ public final class Staleness {
   private final Map<Row, Totals> totalsOfCachedKeys = new TreeMap<>(ORDER);
 
   void add(Map<Integer, Outcome> paddock, Map<Integer, Outcome> control) {
-    paddock.forEach(
-        (number, with) -> {
-          Outcome without = requireNonNull(control.get(number));
-          Row row = new Row(with.cache(), with.write());
-          Totals round =
-              new Totals(
-                  1,
-                  Count.of(with.oldRow(), without.oldRow()),
-                  Count.of(with.lostUpdate(), without.lostUpdate()));
-          totals.merge(row, round, Totals::plus);
-          if (with.wasCached()) {
-            totalsOfCachedKeys.merge(row, round, Totals::plus);
-          }
-        });
+    paddock.forEach((number, with) -> {
+      Outcome without = requireNonNull(control.get(number));
+      Row row = new Row(with.cache(), with.write());
+      Totals round =
+          new Totals(
+              1,
+              Count.of(with.oldRow(), without.oldRow()),
+              Count.of(with.lostUpdate(), without.lostUpdate()));
+      totals.merge(row, round, Totals::plus);
+      if (with.wasCached()) {
+        totalsOfCachedKeys.merge(row, round, Totals::plus);
+      }
+    });
   }
 
   /** Returns a violation if Paddock is staler in the totals so far, which include the given run. */
@@ -142,26 +141,24 @@ public final class Staleness {
     List<String> lines = new ArrayList<>();
     lines.add("Writes under traffic:     old rows      lost updates");
     lines.add("    rounds  Paddock  control  Paddock  control  cache       write");
-    totals.forEach(
-        (row, sum) ->
-            lines.add(
-                sum.format("  %,8d %,8d %,8d %,8d %,8d")
-                    + "  %-10s  %s".formatted(label(row.cache), row.write.text)));
+    totals.forEach((row, sum) ->
+        lines.add(
+            sum.format("  %,8d %,8d %,8d %,8d %,8d")
+                + "  %-10s  %s".formatted(label(row.cache), row.write.text)));
     return lines;
   }
 
   ArrayNode json() {
     ArrayNode rows = JsonNodeFactory.instance.arrayNode();
-    totals.forEach(
-        (row, sum) ->
-            rows.addObject()
-                .put("cache", label(row.cache))
-                .put("write", label(row.write))
-                .put("rounds", sum.rounds)
-                .put("paddockOldRows", sum.oldRows.paddock())
-                .put("controlOldRows", sum.oldRows.control())
-                .put("paddockLostUpdates", sum.lostUpdates.paddock())
-                .put("controlLostUpdates", sum.lostUpdates.control()));
+    totals.forEach((row, sum) ->
+        rows.addObject()
+            .put("cache", label(row.cache))
+            .put("write", label(row.write))
+            .put("rounds", sum.rounds)
+            .put("paddockOldRows", sum.oldRows.paddock())
+            .put("controlOldRows", sum.oldRows.control())
+            .put("paddockLostUpdates", sum.lostUpdates.paddock())
+            .put("controlLostUpdates", sum.lostUpdates.control()));
     return rows;
   }
 

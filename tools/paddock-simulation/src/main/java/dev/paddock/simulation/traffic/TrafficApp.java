@@ -175,11 +175,10 @@ final class TrafficApp {
         var unused = step.get();
       }
     }
-    fenced.thenRun(
-        () -> {
-          transaction.endedAt = now();
-          transaction.committed.complete(commits);
-        });
+    fenced.thenRun(() -> {
+      transaction.endedAt = now();
+      transaction.committed.complete(commits);
+    });
   }
 
   /** Repeats an eviction, or only revokes the key's leases if the transaction has stored it. */
@@ -316,10 +315,8 @@ final class TrafficApp {
       return world.isControl
           ? load(null)
           : (hasDeferredPut() ? DONE : revokeLeasesIfEvicted(call.transaction, redisKey))
-              .thenCompose(
-                  fenced ->
-                      new ClaimLoop<>(key, this::claimant, null, null)
-                          .getAsync(this::load, cancelled));
+              .thenCompose(fenced ->
+                  new ClaimLoop<>(key, this::claimant, null, null).getAsync(this::load, cancelled));
     }
 
     private Claimant claimant() {
@@ -386,10 +383,9 @@ final class TrafficApp {
 
     private CompletableFuture<@Nullable String> load(@Nullable ActiveLoad load) {
       return runMethod(load)
-          .thenCompose(
-              value ->
-                  (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
-                      .<@Nullable String>thenApply(put -> value));
+          .thenCompose(value ->
+              (call.loadStatus == LoadStatus.VALUE ? put(load, requireNonNull(value)) : DONE)
+                  .<@Nullable String>thenApply(put -> value));
     }
 
     private CompletableFuture<@Nullable String> runMethod(@Nullable ActiveLoad load) {
@@ -460,11 +456,10 @@ final class TrafficApp {
       }
       Transaction transaction = call.transaction;
       if (transaction != null && transaction.behavior.mayWrite()) {
-        transaction.committed.thenRun(
-            () ->
-                world.scheduler.after(
-                    TrafficHistory.TOLERANCE_NANOS,
-                    () -> call.cachedAfterTransaction = world.valueAt(redisKey)));
+        transaction.committed.thenRun(() ->
+            world.scheduler.after(
+                TrafficHistory.TOLERANCE_NANOS,
+                () -> call.cachedAfterTransaction = world.valueAt(redisKey)));
       }
       if (transaction == null || !transaction.behavior.defersPuts()) {
         return store(load, value);
@@ -474,19 +469,18 @@ final class TrafficApp {
         load.deferUntilCommit();
         transaction.deferredGrants.add(load.grant());
       }
-      transaction.committed.thenAccept(
-          commits -> {
-            call.releasedAt = now();
-            pod.trace(() -> "the put of " + value + (commits ? " COMMITS" : " ROLLS BACK"));
-            if (commits) {
-              store(load, value);
-            } else {
-              call.loadStatus = LoadStatus.FAILED;
-              if (load != null) {
-                load.skip();
-              }
-            }
-          });
+      transaction.committed.thenAccept(commits -> {
+        call.releasedAt = now();
+        pod.trace(() -> "the put of " + value + (commits ? " COMMITS" : " ROLLS BACK"));
+        if (commits) {
+          store(load, value);
+        } else {
+          call.loadStatus = LoadStatus.FAILED;
+          if (load != null) {
+            load.skip();
+          }
+        }
+      });
       return DONE;
     }
 
@@ -503,11 +497,8 @@ final class TrafficApp {
         return writeAndNotify(load, value);
       }
       return load.fill(bytes(value), TTL, DONE, false)
-          .thenCompose(
-              fill ->
-                  !readFailed && (fill == Fill.UNPROTECTED || fill == Fill.FAILED)
-                      ? set(value)
-                      : DONE);
+          .thenCompose(fill ->
+              !readFailed && (fill == Fill.UNPROTECTED || fill == Fill.FAILED) ? set(value) : DONE);
     }
 
     /** Does the same as {@link ActiveLoad#writeAndNotify}, without blocking. */
@@ -516,13 +507,12 @@ final class TrafficApp {
       boolean writes = load.grant().isStorable() && !call.discarded;
       return (writes ? set(value) : DONE)
           .thenCompose(written -> notifyWaiters(load.grant()))
-          .thenApply(
-              fill -> {
-                if (writes && fill == Fill.REFUSED) {
-                  remove();
-                }
-                return true;
-              });
+          .thenApply(fill -> {
+            if (writes && fill == Fill.REFUSED) {
+              remove();
+            }
+            return true;
+          });
     }
 
     private CompletableFuture<Boolean> set(String value) {

@@ -79,20 +79,18 @@ final class TrafficConnection extends RedisDeleter {
   protected CompletableFuture<?> scanAndDeleteMatching(byte[] pattern, ClearGuard sweep) {
     Predicate<KeyRange> matcher = KeyRange.pattern(pattern).matcher();
     return withTimeout(connection.get(pattern))
-        .thenApply(
-            answered ->
-                world.server().snapshot().keySet().stream()
-                    .map(StoreKey::bytes)
-                    .filter(key -> matcher.test(KeyRange.key(key)))
-                    .sorted(Arrays::compare)
-                    .toList())
-        .thenCompose(
-            found ->
-                CompletableFuture.allOf(
-                        sweep.beginBatch(found).stream()
-                            .map(this::del)
-                            .toArray(CompletableFuture[]::new))
-                    .whenComplete((deleted, failure) -> sweep.endBatch()));
+        .thenApply(answered ->
+            world.server().snapshot().keySet().stream()
+                .map(StoreKey::bytes)
+                .filter(key -> matcher.test(KeyRange.key(key)))
+                .sorted(Arrays::compare)
+                .toList())
+        .thenCompose(found ->
+            CompletableFuture.allOf(
+                    sweep.beginBatch(found).stream()
+                        .map(this::del)
+                        .toArray(CompletableFuture[]::new))
+                .whenComplete((deleted, failure) -> sweep.endBatch()));
   }
 
   @Override

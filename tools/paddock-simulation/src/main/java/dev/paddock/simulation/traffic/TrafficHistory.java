@@ -166,9 +166,8 @@ final class TrafficHistory {
     if (askedAt >= recently) {
       calls.stream()
           .filter(load -> load.arrival.process() == process && key.endsWith(load.arrival.key()))
-          .filter(
-              load ->
-                  load.loadStart < askedAt && recently <= load.releasedAt && load.releasedAt <= now)
+          .filter(load ->
+              load.loadStart < askedAt && recently <= load.releasedAt && load.releasedAt <= now)
           .forEach(load -> load.endedDuringLeaseRequest = true);
     }
   }

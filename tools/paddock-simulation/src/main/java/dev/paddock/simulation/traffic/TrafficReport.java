@@ -203,9 +203,8 @@ public final class TrafficReport {
     TrafficHistory.KeyHistory plain = without.history.forKey(call.arrival.key());
     if (!controlCall.ranLoad()
         && plain.loads().stream()
-            .filter(
-                load ->
-                    controlCall.answer != null && controlCall.answer.equals(load.ownLoadOutcome))
+            .filter(load ->
+                controlCall.answer != null && controlCall.answer.equals(load.ownLoadOutcome))
             .anyMatch(load -> plain.isWritten(load.loadStart, controlCall.start))) {
       return Cause.OUTDATED;
     }
@@ -243,16 +242,15 @@ public final class TrafficReport {
     if (!regressions.isEmpty()) {
       lines.add("  worse in     runs    first seed  mostly because a call");
     }
-    regressions.forEach(
-        (kind, seeds) ->
-            lines.add(
-                String.format(
-                    Locale.ROOT,
-                    "  %-8s %,8d %13d  %s",
-                    label(kind.measure),
-                    seeds.count,
-                    seeds.first,
-                    kind.cause.text)));
+    regressions.forEach((kind, seeds) ->
+        lines.add(
+            String.format(
+                Locale.ROOT,
+                "  %-8s %,8d %13d  %s",
+                label(kind.measure),
+                seeds.count,
+                seeds.first,
+                kind.cause.text)));
     if (incidents > 0) {
       lines.add(
           "Incidents beyond a load limit's typical bounds: %s of %s%s"
@@ -272,14 +270,13 @@ public final class TrafficReport {
     report.set("paddock", paddock.json());
     report.set("control", control.json());
     ArrayNode worse = report.putArray("worse");
-    regressions.forEach(
-        (kind, seeds) ->
-            worse
-                .addObject()
-                .put("measure", label(kind.measure))
-                .put("cause", label(kind.cause))
-                .put("runs", seeds.count)
-                .put("firstSeed", seeds.first));
+    regressions.forEach((kind, seeds) ->
+        worse
+            .addObject()
+            .put("measure", label(kind.measure))
+            .put("cause", label(kind.cause))
+            .put("runs", seeds.count)
+            .put("firstSeed", seeds.first));
     if (!staleness.isEmpty()) {
       report.set("staleness", staleness.json());
     }

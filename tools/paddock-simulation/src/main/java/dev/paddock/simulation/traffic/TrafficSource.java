@@ -78,11 +78,10 @@ final class TrafficSource {
         query.read.run();
         long stall = Math.max(0, stalledUntil - scheduler.now());
         scheduler.after(stall + query.workNanos, () -> query.done.complete(true));
-        query.done.whenComplete(
-            (done, failure) -> {
-              freeSlots++;
-              runQueued();
-            });
+        query.done.whenComplete((done, failure) -> {
+          freeSlots++;
+          runQueued();
+        });
       }
     }
   }

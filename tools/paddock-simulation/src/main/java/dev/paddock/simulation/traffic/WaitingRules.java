@@ -127,9 +127,8 @@ final class WaitingRules {
   private boolean isHedgedAsItEnds(TrafficCall call, TrafficCall load) {
     return key.otherLoads(
             call, load.releasedAt - TOLERANCE_NANOS, load.releasedAt + TOLERANCE_NANOS)
-        .filter(
-            hedge ->
-                hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - TOLERANCE_NANOS)
+        .filter(hedge ->
+            hedge.sharesProcess(call) && hedge.loadStart >= load.releasedAt - TOLERANCE_NANOS)
         .anyMatch(hedge -> mayHedge(hedge, load));
   }
 
@@ -145,9 +144,8 @@ final class WaitingRules {
   /** Returns whether a hedge ended before this load, with a value that needs a confirming load. */
   private boolean hasUnconfirmedHedge(TrafficCall load) {
     return key.otherLoads(load, load.loadStart, load.releasedAt)
-        .anyMatch(
-            hedge ->
-                hedge.unconfirmed && hedge.releasedAt <= load.releasedAt && mayHedge(hedge, load));
+        .anyMatch(hedge ->
+            hedge.unconfirmed && hedge.releasedAt <= load.releasedAt && mayHedge(hedge, load));
   }
 
   /**
@@ -228,9 +226,8 @@ final class WaitingRules {
         && (key.isWritten(call.earliestLeaseAt - TOLERANCE_NANOS, call.loadStart)
             || key.calls().stream().anyMatch(other -> gaveUpBefore(other, call.loadStart))
             || key.otherLoads(call, 0, call.loadStart)
-                .anyMatch(
-                    load ->
-                        load.yieldedNoValue() || mayLackUsableOutcome(load) || mayBeHedged(load)));
+                .anyMatch(load ->
+                    load.yieldedNoValue() || mayLackUsableOutcome(load) || mayBeHedged(load)));
   }
 
   /** Returns whether the caller had given up by that time, which can cancel a queued load. */
@@ -244,17 +241,15 @@ final class WaitingRules {
     List<TrafficCall> enough =
         key.otherLoads(call, call.missedAt, now)
             .filter(load -> load.sharesTenant(call) && !key.mayBeInvalidated(load, now))
-            .filter(
-                load ->
-                    load.releasedAt > now
-                        ? holdsLease(load, now)
-                        : load.loadStatus == LoadStatus.VALUE && !load.unconfirmed)
+            .filter(load ->
+                load.releasedAt > now
+                    ? holdsLease(load, now)
+                    : load.loadStatus == LoadStatus.VALUE && !load.unconfirmed)
             // Ignore a load that another process may have just started without the lease.
-            .filter(
-                load ->
-                    load.loadStart < now - TOLERANCE_NANOS
-                        || load.sharesProcess(call)
-                        || !followsTwoUnusableLoads(load, List.of()))
+            .filter(load ->
+                load.loadStart < now - TOLERANCE_NANOS
+                    || load.sharesProcess(call)
+                    || !followsTwoUnusableLoads(load, List.of()))
             .toList();
     if (!enough.isEmpty()
         && key.otherLoads(call, now - TOLERANCE_NANOS, now).noneMatch(load -> mayHedge(call, load))
@@ -295,11 +290,10 @@ final class WaitingRules {
             .toList();
     return withoutValue.stream()
         .filter(load -> call.loadStart <= bypassEnd(load))
-        .anyMatch(
-            load ->
-                load.loadStatus == LoadStatus.UNSTORED
-                    || withoutValue.stream().anyMatch(other -> areConsecutive(load, other))
-                    || isSecondFailureForWaiter(load, call.loadStart));
+        .anyMatch(load ->
+            load.loadStatus == LoadStatus.UNSTORED
+                || withoutValue.stream().anyMatch(other -> areConsecutive(load, other))
+                || isSecondFailureForWaiter(load, call.loadStart));
   }
 
   /**
@@ -313,11 +307,10 @@ final class WaitingRules {
         any -> {
           long start =
               key.otherLoads(load, load.loadStart - 2 * SECOND, load.loadStart)
-                  .filter(
-                      other ->
-                          key.isWritten(
-                              other.loadStart - TOLERANCE_NANOS,
-                              Math.min(other.releasedAt + TOLERANCE_NANOS, load.loadStart)))
+                  .filter(other ->
+                      key.isWritten(
+                          other.loadStart - TOLERANCE_NANOS,
+                          Math.min(other.releasedAt + TOLERANCE_NANOS, load.loadStart)))
                   .mapToLong(other -> other.loadStart)
                   .reduce(load.loadStart, Math::min);
           return load.releasedAt + 2 * (load.releasedAt - start) + 3 * TOLERANCE_NANOS;
@@ -334,11 +327,10 @@ final class WaitingRules {
   private boolean isSecondFailureForWaiter(TrafficCall load, long now) {
     return key.calls().stream()
         .filter(waiter -> waiter.waitsAt(load.releasedAt))
-        .anyMatch(
-            waiter ->
-                key.otherLoads(load, waiter.missedAt, now)
-                    .filter(other -> other.yieldedNoValue() && other.releasedAt <= now)
-                    .anyMatch(other -> waiter.waitsAt(other.releasedAt)));
+        .anyMatch(waiter ->
+            key.otherLoads(load, waiter.missedAt, now)
+                .filter(other -> other.yieldedNoValue() && other.releasedAt <= now)
+                .anyMatch(other -> waiter.waitsAt(other.releasedAt)));
   }
 
   /**
@@ -357,15 +349,12 @@ final class WaitingRules {
         && key.calls().stream()
             .filter(waiter -> waiter.sharesProcess(call) && waiter.missedAt <= now)
             .filter(waiter -> waiter.waitEnd() >= now - TOLERANCE_NANOS)
-            .anyMatch(
-                waiter ->
-                    key.otherLoads(waiter, waiter.start, now)
-                            .filter(
-                                load ->
-                                    load.loadStatus != LoadStatus.VALUE
-                                        || mayLackUsableOutcome(load))
-                            .count()
-                        >= 2);
+            .anyMatch(waiter ->
+                key.otherLoads(waiter, waiter.start, now)
+                        .filter(load ->
+                            load.loadStatus != LoadStatus.VALUE || mayLackUsableOutcome(load))
+                        .count()
+                    >= 2);
   }
 
   /**

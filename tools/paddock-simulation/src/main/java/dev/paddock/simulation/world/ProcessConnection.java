@@ -29,16 +29,14 @@ public final class ProcessConnection implements RedisTransport {
   private <T extends @Nullable Object> CompletionStage<T> completeOnMachine(
       CompletionStage<T> stage) {
     CompletableFuture<T> future = new CompletableFuture<>();
-    stage.whenComplete(
-        (value, error) ->
-            machine.receive(
-                () -> {
-                  if (error == null) {
-                    future.complete(value);
-                  } else {
-                    future.completeExceptionally(error);
-                  }
-                }));
+    stage.whenComplete((value, error) ->
+        machine.receive(() -> {
+          if (error == null) {
+            future.complete(value);
+          } else {
+            future.completeExceptionally(error);
+          }
+        }));
     return future.minimalCompletionStage();
   }
 

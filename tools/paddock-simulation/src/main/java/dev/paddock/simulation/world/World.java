@@ -73,15 +73,14 @@ public abstract class World {
   private void addServer(int index) {
     InMemoryRedis server =
         new InMemoryRedis(new ServerEnvironment(randomClockRate(), random.split()));
-    server.setInterceptor(
-        request -> {
-          RequestFate fate =
-              network.decideFate(
-                  processOf(request.client()), index, request, () -> isRepeatable(request));
-          return fate.repeatedAfter() == null || mayArriveTwice(request)
-              ? fate
-              : withoutDuplicate(fate);
-        });
+    server.setInterceptor(request -> {
+      RequestFate fate =
+          network.decideFate(
+              processOf(request.client()), index, request, () -> isRepeatable(request));
+      return fate.repeatedAfter() == null || mayArriveTwice(request)
+          ? fate
+          : withoutDuplicate(fate);
+    });
     servers.add(server);
   }
 

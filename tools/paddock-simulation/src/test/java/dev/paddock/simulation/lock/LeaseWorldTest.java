@@ -21,10 +21,9 @@ final class LeaseWorldTest {
     assertThat(world.servers)
         .filteredOn(server -> server.state(LeaseServers.TOKEN_COUNTERS_KEY) != null)
         .hasSize(3)
-        .allSatisfy(
-            server ->
-                assertThat(requireNonNull(server.state(LeaseServers.TOKEN_COUNTERS_KEY)).fields())
-                    .containsOnlyKeys(LeaseServers.SIMULATED_COUNTERS));
+        .allSatisfy(server ->
+            assertThat(requireNonNull(server.state(LeaseServers.TOKEN_COUNTERS_KEY)).fields())
+                .containsOnlyKeys(LeaseServers.SIMULATED_COUNTERS));
   }
 
   /** A lock that is never granted would pass every safety check. */

@@ -103,12 +103,11 @@ final class Load {
       replies.add(
           client
               .sendAsync(requests.get(i % requests.size()), HttpResponse.BodyHandlers.ofString())
-              .handle(
-                  (response, failure) ->
-                      new Reply(
-                          startAt + TimeUnit.NANOSECONDS.toMillis(due),
-                          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start - due),
-                          response)));
+              .handle((response, failure) ->
+                  new Reply(
+                      startAt + TimeUnit.NANOSECONDS.toMillis(due),
+                      TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start - due),
+                      response)));
     }
     return replies.stream().map(CompletableFuture::join).toList();
   }

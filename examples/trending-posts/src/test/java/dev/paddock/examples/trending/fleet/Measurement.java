@@ -31,9 +31,8 @@ record Measurement(Variant variant, List<Answer> answers, List<Cached> cached, l
   private boolean refreshed(Answer answer) {
     return answer.queriedAt().isPresent()
         && cached.stream()
-            .anyMatch(
-                period ->
-                    period.from <= answer.dueAt() && answer.queriedAt().getAsLong() < period.until);
+            .anyMatch(period ->
+                period.from <= answer.dueAt() && answer.queriedAt().getAsLong() < period.until);
   }
 
   /** Returns a latency percentile of the requests that did not refresh. */

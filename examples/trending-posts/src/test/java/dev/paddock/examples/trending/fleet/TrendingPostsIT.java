@@ -102,9 +102,8 @@ final class TrendingPostsIT {
 
   private long hedgesSinceStart() {
     return instances.stream()
-        .flatMap(
-            instance ->
-                HEDGES.matcher(ask(instance, "/actuator/prometheus").join().body()).results())
+        .flatMap(instance ->
+            HEDGES.matcher(ask(instance, "/actuator/prometheus").join().body()).results())
         .mapToLong(count -> Long.parseLong(count.group(1)))
         .sum();
   }
@@ -150,25 +149,23 @@ final class TrendingPostsIT {
   @Timeout(600)
   void observeOnlyMode_predictsHowManyQueriesRemainOnceStampedeProtectionIsOn() throws Exception {
     Rollout.Result result =
-        rollout.run(
-            started -> {
-              started.run();
-              long puts = fleet.puts();
-              long avoidable = rollout.reported("loadsAvoidable");
-              herd();
-              long loads = fleet.aggregations() - hedges;
-              // Spring's puts, and Paddock's checks before them, can finish after the HTTP
-              // response.
-              await()
-                  .atMost(Duration.ofMinutes(2))
-                  .untilAsserted(
-                      () -> {
-                        assertThat(fleet.puts() - puts).isGreaterThanOrEqualTo(loads);
-                        assertThat(rollout.reported("loadsAvoidable") - avoidable)
-                            .isGreaterThanOrEqualTo(loads - instances.size());
-                      });
-              return loads;
-            });
+        rollout.run(started -> {
+          started.run();
+          long puts = fleet.puts();
+          long avoidable = rollout.reported("loadsAvoidable");
+          herd();
+          long loads = fleet.aggregations() - hedges;
+          // Spring's puts, and Paddock's checks before them, can finish after the HTTP
+          // response.
+          await()
+              .atMost(Duration.ofMinutes(2))
+              .untilAsserted(() -> {
+                assertThat(fleet.puts() - puts).isGreaterThanOrEqualTo(loads);
+                assertThat(rollout.reported("loadsAvoidable") - avoidable)
+                    .isGreaterThanOrEqualTo(loads - instances.size());
+              });
+          return loads;
+        });
 
     assertThat(result.observed().queries()).isEqualTo(REQUESTS);
     assertThat(result.observed().loads()).isEqualTo(REQUESTS);

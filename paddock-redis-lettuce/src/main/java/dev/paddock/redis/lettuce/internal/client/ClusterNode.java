@@ -123,18 +123,17 @@ final class ClusterNode {
     }
     pendingCommandsBySlot.incrementAndGet(slot);
     CompletionStage<T> reply = gate.send(call);
-    reply.whenComplete(
-        (value, error) -> {
-          pendingCommandsBySlot.decrementAndGet(slot);
-          StatefulRedisConnection<byte[], byte[]> current = connection;
-          if (error instanceof StoreException) {
-            refetchConnectionIfDue();
-          } else if (error != null
-              && current != null
-              && ConnectionPolicy.isUnauthenticated(String.valueOf(error.getMessage()))) {
-            reauthenticate.accept(current);
-          }
-        });
+    reply.whenComplete((value, error) -> {
+      pendingCommandsBySlot.decrementAndGet(slot);
+      StatefulRedisConnection<byte[], byte[]> current = connection;
+      if (error instanceof StoreException) {
+        refetchConnectionIfDue();
+      } else if (error != null
+          && current != null
+          && ConnectionPolicy.isUnauthenticated(String.valueOf(error.getMessage()))) {
+        reauthenticate.accept(current);
+      }
+    });
     return reply;
   }
 

@@ -98,12 +98,11 @@ final class ClusterSubscriptions {
   /** Moves subscriptions to the current primaries of their slots. */
   void onTopologyChanged() {
     Set<String> members = topology.nodeAddresses();
-    subscriptionsByNode.forEach(
-        (name, channels) -> {
-          if (!members.contains(name) && subscriptionsByNode.remove(name, channels)) {
-            channels.close();
-          }
-        });
+    subscriptionsByNode.forEach((name, channels) -> {
+      if (!members.contains(name) && subscriptionsByNode.remove(name, channels)) {
+        channels.close();
+      }
+    });
     slotSubscriptions.resubscribeMovedSlots();
   }
 

@@ -94,17 +94,14 @@ final class ClusterTopology {
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync);
     lastRefresh = started;
-    return started.whenComplete(
-        (nothing, failed) -> {
-          if (failed != null) {
-            log.log(
-                System.Logger.Level.DEBUG,
-                () ->
-                    "the topology of the cluster can't be read: "
-                        + redactor.redactedSummary(failed));
-          }
-          onRefreshed.run();
-        });
+    return started.whenComplete((nothing, failed) -> {
+      if (failed != null) {
+        log.log(
+            System.Logger.Level.DEBUG,
+            () -> "the topology of the cluster can't be read: " + redactor.redactedSummary(failed));
+      }
+      onRefreshed.run();
+    });
   }
 
   /**

@@ -160,18 +160,14 @@ final class ClusterTransport
    * the attempt's key.
    */
   CompletionStage<List<byte[]>> sendToAnyPrimary(String... words) {
-    return anyShardReader.send(
-        key -> {
-          String[] own =
-              Arrays.stream(words)
-                  .map(
-                      word ->
-                          AnyShardReader.ROUTING_KEYS.contains(word)
-                              ? new String(key, US_ASCII)
-                              : word)
-                  .toArray(String[]::new);
-          return send(key, (owner, firstKeyOnly) -> RedisCall.of(owner, own));
-        });
+    return anyShardReader.send(key -> {
+      String[] own =
+          Arrays.stream(words)
+              .map(word ->
+                  AnyShardReader.ROUTING_KEYS.contains(word) ? new String(key, US_ASCII) : word)
+              .toArray(String[]::new);
+      return send(key, (owner, firstKeyOnly) -> RedisCall.of(owner, own));
+    });
   }
 
   /** Creates a new {@link RedisCall} for each attempt to send a command. */
@@ -330,23 +326,21 @@ final class ClusterTransport
   /** Closes removed nodes, and moves queued commands and subscriptions to new primaries. */
   private void onTopologyRefreshed() {
     Set<String> members = topology.nodeAddresses();
-    nodes.forEach(
-        (name, node) -> {
-          if (!members.contains(name) && nodes.remove(name, node)) {
-            node.close();
-          }
-        });
+    nodes.forEach((name, node) -> {
+      if (!members.contains(name) && nodes.remove(name, node)) {
+        node.close();
+      }
+    });
     Set<String> masters = topology.primaryAddresses();
-    nodes.forEach(
-        (name, node) -> {
-          if (!masters.contains(name)) {
-            // Fail commands that await this node's reconnect, so that the router reroutes them.
-            node.gate().markUnreachable("the node is no longer a primary");
-          } else if (node.gate().isReconnecting()) {
-            // Keep refreshing while a primary is disconnected, because a failover may follow.
-            topology.requestRefresh();
-          }
-        });
+    nodes.forEach((name, node) -> {
+      if (!masters.contains(name)) {
+        // Fail commands that await this node's reconnect, so that the router reroutes them.
+        node.gate().markUnreachable("the node is no longer a primary");
+      } else if (node.gate().isReconnecting()) {
+        // Keep refreshing while a primary is disconnected, because a failover may follow.
+        topology.requestRefresh();
+      }
+    });
     subscriptions.onTopologyChanged();
   }
 
@@ -362,9 +356,8 @@ final class ClusterTransport
                   subscriptions.close().toCompletableFuture(),
                   read.toCompletableFuture())
               .handle((nothing, failed) -> ownedClient)
-              .thenCompose(
-                  client ->
-                      client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
+              .thenCompose(client ->
+                  client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
     // Do not block a Netty thread, because the shutdown has to run tasks on it.

@@ -45,14 +45,13 @@ final class ConnectionUtils {
     try {
       environment
           .executor()
-          .execute(
-              () -> {
-                try {
-                  connect.get().whenComplete(callback);
-                } catch (RuntimeException e) {
-                  callback.accept(null, e);
-                }
-              });
+          .execute(() -> {
+            try {
+              connect.get().whenComplete(callback);
+            } catch (RuntimeException e) {
+              callback.accept(null, e);
+            }
+          });
     } catch (RejectedExecutionException e) {
       callback.accept(null, e);
     }

@@ -87,17 +87,16 @@ final class LettucePubSub extends RedisPubSubAdapter<byte[], byte[]>
     } catch (RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);
     }
-    reply.exceptionally(
-        failure -> {
-          Throwable error =
-              Causes.firstOfType(Causes.of(failure), RedisCommandExecutionException.class);
-          if (error == null) {
-            listener.onConnectionFailed(failure);
-          } else {
-            listener.onCommandRejected(channel, String.valueOf(error.getMessage()));
-          }
-          return null;
-        });
+    reply.exceptionally(failure -> {
+      Throwable error =
+          Causes.firstOfType(Causes.of(failure), RedisCommandExecutionException.class);
+      if (error == null) {
+        listener.onConnectionFailed(failure);
+      } else {
+        listener.onCommandRejected(channel, String.valueOf(error.getMessage()));
+      }
+      return null;
+    });
   }
 
   @Override

@@ -57,15 +57,13 @@ final class LettuceSentinel implements SentinelWatch.SentinelClient {
     return (open == null
             ? connector.apply(uri).thenApply(this::setCurrentConnection)
             : CompletableFuture.completedFuture(open))
-        .thenCompose(
-            ready ->
-                send(ready, new SentinelCommand(RedisCall.newArgs().add(subcommand).add(name))))
-        .whenComplete(
-            (reply, failure) -> {
-              if (failure != null || closed) {
-                disconnect();
-              }
-            });
+        .thenCompose(ready ->
+            send(ready, new SentinelCommand(RedisCall.newArgs().add(subcommand).add(name))))
+        .whenComplete((reply, failure) -> {
+          if (failure != null || closed) {
+            disconnect();
+          }
+        });
   }
 
   private StatefulRedisConnection<byte[], byte[]> setCurrentConnection(

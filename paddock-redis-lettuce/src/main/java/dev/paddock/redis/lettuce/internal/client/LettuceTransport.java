@@ -261,9 +261,8 @@ final class LettuceTransport implements RedisTransport, KeyScanner, ReplicaAcks 
                   subscriptions.close().toCompletableFuture(),
                   closeReplicaReader())
               .handle((nothing, failed) -> ownedClient)
-              .thenCompose(
-                  client ->
-                      client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
+              .thenCompose(client ->
+                  client == null ? CompletableFuture.completedFuture(null) : client.shutdown());
       ended.whenComplete((nothing, failed) -> closeCompletion.complete(null));
     }
     // Do not block a Netty thread, because the shutdown itself runs on those threads.

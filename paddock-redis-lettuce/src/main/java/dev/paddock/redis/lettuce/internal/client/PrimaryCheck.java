@@ -75,11 +75,10 @@ final class PrimaryCheck {
     } catch (RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);
     }
-    reply.whenComplete(
-        (result, failed) -> {
-          timer.cancel();
-          onRoleResult(startGeneration, failed == null && isReplica(result), retries);
-        });
+    reply.whenComplete((result, failed) -> {
+      timer.cancel();
+      onRoleResult(startGeneration, failed == null && isReplica(result), retries);
+    });
   }
 
   private void onRoleResult(long startGeneration, boolean replica, int retries) {

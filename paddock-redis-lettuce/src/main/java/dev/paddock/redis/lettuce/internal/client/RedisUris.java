@@ -49,9 +49,8 @@ public final class RedisUris {
 
   private static List<RedisURI> uriPerHost(RedisAddress address) {
     return address.hosts().stream()
-        .map(
-            host ->
-                builderWithSettings(address).withHost(host.name()).withPort(host.port()).build())
+        .map(host ->
+            builderWithSettings(address).withHost(host.name()).withPort(host.port()).build())
         .toList();
   }
 
@@ -66,15 +65,14 @@ public final class RedisUris {
     }
     address
         .parameters()
-        .forEach(
-            (name, value) -> {
-              switch (name) {
-                case "clientname" -> uri.withClientName(value);
-                case "libraryname" -> uri.withLibraryName(value);
-                case "libraryversion" -> uri.withLibraryVersion(value);
-                default -> {}
-              }
-            });
+        .forEach((name, value) -> {
+          switch (name) {
+            case "clientname" -> uri.withClientName(value);
+            case "libraryname" -> uri.withLibraryName(value);
+            case "libraryversion" -> uri.withLibraryVersion(value);
+            default -> {}
+          }
+        });
     return uri;
   }
 

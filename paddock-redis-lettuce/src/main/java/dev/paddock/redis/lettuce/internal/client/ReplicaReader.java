@@ -56,14 +56,13 @@ final class ReplicaReader implements RedisCall.Owner {
         () -> {
           if (fellBack.compareAndSet(false, true) && !result.isDone()) {
             CompletionStage<T> primary = primaryGate.send(command.apply(primaryGate));
-            primary.whenComplete(
-                (value, failed) -> {
-                  if (failed == null) {
-                    result.complete(value);
-                  } else {
-                    result.completeExceptionally(failed);
-                  }
-                });
+            primary.whenComplete((value, failed) -> {
+              if (failed == null) {
+                result.complete(value);
+              } else {
+                result.completeExceptionally(failed);
+              }
+            });
           }
         };
     Environment.Timer timeout =
@@ -75,15 +74,14 @@ final class ReplicaReader implements RedisCall.Owner {
             timeoutNanos);
     RedisCall<T> call = command.apply(this);
     CompletableFuture<?> unused =
-        call.whenComplete(
-            (value, failed) -> {
-              timeout.cancel();
-              if (failed == null) {
-                result.complete(value);
-              } else {
-                fallBack.run();
-              }
-            });
+        call.whenComplete((value, failed) -> {
+          timeout.cancel();
+          if (failed == null) {
+            result.complete(value);
+          } else {
+            fallBack.run();
+          }
+        });
     dispatch(call);
     return result;
   }

@@ -89,14 +89,13 @@ final class SentinelPrimary implements PrimaryConnection {
     RedisURI uri =
         RedisURI.builder(sentinelUri).withHost(host.name()).withPort(host.port()).build();
     return connect(uri)
-        .thenApply(
-            connection -> {
-              openConnections.add(connection);
-              if (closed) {
-                closeConnection(connection);
-              }
-              return new FixedPrimary(uri, connection);
-            });
+        .thenApply(connection -> {
+          openConnections.add(connection);
+          if (closed) {
+            closeConnection(connection);
+          }
+          return new FixedPrimary(uri, connection);
+        });
   }
 
   /** Connects on Lettuce's reconnect threads, because resolving a host name may block. */
@@ -128,19 +127,17 @@ final class SentinelPrimary implements PrimaryConnection {
     PrimaryCheck check =
         new PrimaryCheck(
             environment, gate, commandTimeoutNanos, () -> sendRole(gate, connection()));
-    eventExecutor.execute(
-        () -> {
-          forwardConnectionEvents(connection(), check);
-          check.onDisconnected();
-          check.onConnected();
-        });
-    sentinelWatch.setPrimaryChangeCallback(
-        host ->
-            CompletableFuture.completedFuture(host)
-                .thenCompose(this::connectTo)
-                .thenCompose(next -> requirePrimary(gate, next))
-                .thenAcceptAsync(next -> switchPrimary(next, check), eventExecutor::execute)
-                .thenRun(onFailover));
+    eventExecutor.execute(() -> {
+      forwardConnectionEvents(connection(), check);
+      check.onDisconnected();
+      check.onConnected();
+    });
+    sentinelWatch.setPrimaryChangeCallback(host ->
+        CompletableFuture.completedFuture(host)
+            .thenCompose(this::connectTo)
+            .thenCompose(next -> requirePrimary(gate, next))
+            .thenAcceptAsync(next -> switchPrimary(next, check), eventExecutor::execute)
+            .thenRun(onFailover));
   }
 
   private static RedisCall<List<byte[]>> sendRole(
@@ -154,17 +151,16 @@ final class SentinelPrimary implements PrimaryConnection {
     RedisCall<List<byte[]>> role = sendRole(gate, next.connection());
     runAfterCommandTimeout(
         () -> role.completeExceptionally(new TimeoutException("no answer in time")));
-    return role.handle(
-        (reply, failure) -> {
-          // If the server rejects ROLE, for example because of an ACL, trust the Sentinels.
-          if (failure == null
-              ? !PrimaryCheck.isReplica(reply)
-              : failure instanceof RedisReplyException) {
-            return next;
-          }
-          closeConnection(next.connection());
-          throw new IllegalStateException("the server does not say that it is a primary", failure);
-        });
+    return role.handle((reply, failure) -> {
+      // If the server rejects ROLE, for example because of an ACL, trust the Sentinels.
+      if (failure == null
+          ? !PrimaryCheck.isReplica(reply)
+          : failure instanceof RedisReplyException) {
+        return next;
+      }
+      closeConnection(next.connection());
+      throw new IllegalStateException("the server does not say that it is a primary", failure);
+    });
   }
 
   private void switchPrimary(FixedPrimary next, PrimaryCheck check) {
@@ -196,12 +192,11 @@ final class SentinelPrimary implements PrimaryConnection {
           }
 
           private void report(Runnable event) {
-            eventExecutor.execute(
-                () -> {
-                  if (source.equals(connection())) {
-                    event.run();
-                  }
-                });
+            eventExecutor.execute(() -> {
+              if (source.equals(connection())) {
+                event.run();
+              }
+            });
           }
         });
   }

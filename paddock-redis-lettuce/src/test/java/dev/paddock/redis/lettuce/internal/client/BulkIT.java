@@ -91,12 +91,11 @@ final class BulkIT {
         Paddock.newBuilder()
             .store(uri)
             .commandTimeout(Duration.ofSeconds(30))
-            .listener(
-                event -> {
-                  if (event instanceof CacheEvent.StoreFailed) {
-                    failures.add(event);
-                  }
-                })
+            .listener(event -> {
+              if (event instanceof CacheEvent.StoreFailed) {
+                failures.add(event);
+              }
+            })
             .build();
     paddocks.add(paddock);
     Cache<String, String> cache =
@@ -249,15 +248,14 @@ final class BulkIT {
     CountDownLatch loading = new CountDownLatch(1);
     CountDownLatch finish = new CountDownLatch(1);
     Future<Map<String, String>> batch =
-        call(
-            () ->
-                one.getAll(
-                    keys(100),
-                    (keys, context) -> {
-                      loading.countDown();
-                      finish.await();
-                      return load(keys);
-                    }));
+        call(() ->
+            one.getAll(
+                keys(100),
+                (keys, context) -> {
+                  loading.countDown();
+                  finish.await();
+                  return load(keys);
+                }));
     assertThat(loading.await(60, TimeUnit.SECONDS)).isTrue();
     other.invalidateAll(List.of("k7", "k77"));
     Future<String> late = call(() -> one.get("k7", key -> "newer"));

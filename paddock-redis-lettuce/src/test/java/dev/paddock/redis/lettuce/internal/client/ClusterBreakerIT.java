@@ -41,12 +41,11 @@ final class ClusterBreakerIT {
                 .store(cluster.uri())
                 .commandTimeout(Duration.ofSeconds(1))
                 .closeOnShutdown(false)
-                .listener(
-                    event -> {
-                      if (event instanceof CacheEvent.BreakerChanged) {
-                        told.add(event);
-                      }
-                    })
+                .listener(event -> {
+                  if (event instanceof CacheEvent.BreakerChanged) {
+                    told.add(event);
+                  }
+                })
                 .build()) {
       Cache<String, String> cache =
           paddock

@@ -80,12 +80,11 @@ final class ClusterBulkIT {
             .store(cluster.uri())
             .connectTimeout(TEST_TIMEOUT)
             .commandTimeout(TEST_TIMEOUT)
-            .listener(
-                event -> {
-                  if (event instanceof CacheEvent.StoreFailed) {
-                    failures.add(event);
-                  }
-                })
+            .listener(event -> {
+              if (event instanceof CacheEvent.StoreFailed) {
+                failures.add(event);
+              }
+            })
             .build();
     paddocks.add(paddock);
     return paddock
@@ -151,10 +150,8 @@ final class ClusterBulkIT {
     List<String> keys = new ArrayList<>(keys("{a}", count / 4));
     keys.addAll(keys("", count - count / 4));
     Map<Integer, Integer> slots = new TreeMap<>();
-    keys.forEach(
-        key ->
-            slots.merge(
-                RedisClusterProcess.slotOf(bytes(cache.name() + ":" + key)), 1, Integer::sum));
+    keys.forEach(key ->
+        slots.merge(RedisClusterProcess.slotOf(bytes(cache.name() + ":" + key)), 1, Integer::sum));
     long several = slots.values().stream().filter(size -> size > 1).count();
     // Wait for the command that build() sends in the background, so that tests don't count it. This
     // read is answered after it.

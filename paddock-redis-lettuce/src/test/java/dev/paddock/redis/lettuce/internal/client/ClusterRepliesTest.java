@@ -64,26 +64,25 @@ final class ClusterRepliesTest {
   }
 
   private FakeServer node(String name) {
-    return new FakeServer(
-        request ->
-            switch (request.get(0)) {
-              case "HELLO" -> FakeServer.hello("7.0.15");
-              case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:cluster\r\n");
-              case "CLUSTER" -> cluster(name, request.get(1));
-              case "ASKING" -> {
-                received.add(name + " ASKING");
-                yield "+OK\r\n";
-              }
-              case "EVAL" -> {
-                if (request.get(1).equals(ServerCheck.PROBE_SCRIPT)) {
-                  yield bulk("OK");
-                }
-                received.add(name + " EVAL");
-                lastEval = request;
-                yield answers.apply(evals.getAndIncrement());
-              }
-              default -> "+OK\r\n";
-            });
+    return new FakeServer(request ->
+        switch (request.get(0)) {
+          case "HELLO" -> FakeServer.hello("7.0.15");
+          case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:cluster\r\n");
+          case "CLUSTER" -> cluster(name, request.get(1));
+          case "ASKING" -> {
+            received.add(name + " ASKING");
+            yield "+OK\r\n";
+          }
+          case "EVAL" -> {
+            if (request.get(1).equals(ServerCheck.PROBE_SCRIPT)) {
+              yield bulk("OK");
+            }
+            received.add(name + " EVAL");
+            lastEval = request;
+            yield answers.apply(evals.getAndIncrement());
+          }
+          default -> "+OK\r\n";
+        });
   }
 
   @AfterEach
@@ -214,13 +213,12 @@ final class ClusterRepliesTest {
 
   @Test
   void eval_answeredWithAskThenTryAgain_isRetriedOnTheTargetWithNumkeysOne() throws Exception {
-    answering(
-        n ->
-            switch (n) {
-              case 0 -> "-ASK 1 127.0.0.1:" + otherPort + "\r\n";
-              case 1 -> "-TRYAGAIN Multiple keys request during rehashing of slot\r\n";
-              default -> DONE;
-            });
+    answering(n ->
+        switch (n) {
+          case 0 -> "-ASK 1 127.0.0.1:" + otherPort + "\r\n";
+          case 1 -> "-TRYAGAIN Multiple keys request during rehashing of slot\r\n";
+          default -> DONE;
+        });
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(received)
         .containsExactly("owner EVAL", "other ASKING", "other EVAL", "other ASKING", "other EVAL");
@@ -237,13 +235,12 @@ final class ClusterRepliesTest {
 
   @Test
   void connectionLostBeforeTheReply_commandIsResent() throws Exception {
-    answering(
-        n -> {
-          if (n == 0) {
-            throw new IllegalStateException("the connection ends");
-          }
-          return DONE;
-        });
+    answering(n -> {
+      if (n == 0) {
+        throw new IllegalStateException("the connection ends");
+      }
+      return DONE;
+    });
     assertThat(text(get(eval()).get(0))).isEqualTo("done");
     assertThat(evals).hasValue(2);
   }

@@ -177,10 +177,9 @@ final class ClusterTransportIT {
   @Test
   void clientHashSlots_matchClusterKeyslot() {
     keys()
-        .forEach(
-            key ->
-                assertThat(cluster.nodes().get(0).console().command("CLUSTER", "KEYSLOT", key))
-                    .isEqualTo((long) io.lettuce.core.cluster.SlotHash.getSlot(key)));
+        .forEach(key ->
+            assertThat(cluster.nodes().get(0).console().command("CLUSTER", "KEYSLOT", key))
+                .isEqualTo((long) io.lettuce.core.cluster.SlotHash.getSlot(key)));
   }
 
   @Test

@@ -44,15 +44,14 @@ final class FakeServer implements AutoCloseable {
 
   /** Starts a RESP3 server that reports the given version in HELLO and INFO. */
   static FakeServer ofVersion(String version) {
-    return new FakeServer(
-        request ->
-            switch (request.get(0)) {
-              case "HELLO" -> hello(version);
-              case "INFO" -> bulk("# Server\r\nredis_version:" + version + "\r\n");
-              case "CLIENT" -> "+OK\r\n";
-              case "TIME" -> "*2\r\n$10\r\n1764423456\r\n$1\r\n0\r\n";
-              default -> "-ERR unknown command\r\n";
-            });
+    return new FakeServer(request ->
+        switch (request.get(0)) {
+          case "HELLO" -> hello(version);
+          case "INFO" -> bulk("# Server\r\nredis_version:" + version + "\r\n");
+          case "CLIENT" -> "+OK\r\n";
+          case "TIME" -> "*2\r\n$10\r\n1764423456\r\n$1\r\n0\r\n";
+          default -> "-ERR unknown command\r\n";
+        });
   }
 
   static String hello(String version) {

@@ -61,14 +61,13 @@ final class HerdIT {
             Paddock.newBuilder()
                 .store(uri)
                 .commandTimeout(Duration.ofSeconds(30))
-                .listener(
-                    event -> {
-                      if (event instanceof CacheEvent.LeaseContended) {
-                        contended.countDown();
-                      } else if (event instanceof CacheEvent.StoreFailed) {
-                        failures.add(event);
-                      }
-                    })
+                .listener(event -> {
+                  if (event instanceof CacheEvent.LeaseContended) {
+                    contended.countDown();
+                  } else if (event instanceof CacheEvent.StoreFailed) {
+                    failures.add(event);
+                  }
+                })
                 .build();
         members.add(paddock);
         Cache<String, String> cache =
@@ -80,16 +79,15 @@ final class HerdIT {
                 .build();
         for (int caller = 0; caller < CALLERS; caller++) {
           answers.add(
-              threads.submit(
-                  () ->
-                      cache.get(
-                          "top",
-                          key -> {
-                            loads.incrementAndGet();
-                            assertThat(contended.await(60, TimeUnit.SECONDS)).isTrue();
-                            whileLoading.run();
-                            return "loaded";
-                          })));
+              threads.submit(() ->
+                  cache.get(
+                      "top",
+                      key -> {
+                        loads.incrementAndGet();
+                        assertThat(contended.await(60, TimeUnit.SECONDS)).isTrue();
+                        whileLoading.run();
+                        return "loaded";
+                      })));
         }
       }
       for (Future<String> answer : answers) {

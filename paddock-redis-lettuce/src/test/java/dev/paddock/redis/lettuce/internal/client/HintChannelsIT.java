@@ -142,14 +142,12 @@ final class HintChannelsIT {
   @Test
   void subscriberCallbackThatThrows_otherSubscribersStillGetEveryMessage() throws Exception {
     AtomicInteger hints = new AtomicInteger();
-    subscribe(
-        () -> {
-          throw new IllegalStateException("on purpose");
-        });
-    subscribe(
-        () -> {
-          throw new AssertionError("on purpose");
-        });
+    subscribe(() -> {
+      throw new IllegalStateException("on purpose");
+    });
+    subscribe(() -> {
+      throw new AssertionError("on purpose");
+    });
     subscribe(hints::incrementAndGet);
     publish();
     waitUntil(() -> hints.get() == 1);
@@ -164,11 +162,10 @@ final class HintChannelsIT {
     CompletableFuture<HintSubscription> next = new CompletableFuture<>();
     AtomicInteger hints = new AtomicInteger();
     HintSubscription first =
-        subscribe(
-            () -> {
-              own.join().close();
-              next.complete(transport.subscribe(CHANNEL, message -> hints.incrementAndGet()));
-            });
+        subscribe(() -> {
+          own.join().close();
+          next.complete(transport.subscribe(CHANNEL, message -> hints.incrementAndGet()));
+        });
     own.complete(first);
     publish();
     assertThat(get(get(next).ready())).isTrue();
@@ -180,11 +177,10 @@ final class HintChannelsIT {
   @Test
   void transport_closedInACallback_doesNotDeadlock() throws Exception {
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
-    subscribe(
-        () -> {
-          transport.close();
-          closed.complete(true);
-        });
+    subscribe(() -> {
+      transport.close();
+      closed.complete(true);
+    });
     publish();
 
     assertThat(get(closed)).isTrue();
@@ -226,19 +222,18 @@ final class HintChannelsIT {
     for (int t = 0; t < 8; t++) {
       Random random = new Random(t);
       running.add(
-          threads.submit(
-              () -> {
-                for (int i = 0; i < 300; i++) {
-                  byte[] channel = bytes("c" + random.nextInt(3));
-                  HintSubscription subscription = transport.subscribe(channel, message -> {});
-                  if (random.nextBoolean()) {
-                    assertThat(get(subscription.ready())).isTrue();
-                    assertThat(subscribers(channel)).isEqualTo(1);
-                  }
-                  subscription.close();
-                }
-                return null;
-              }));
+          threads.submit(() -> {
+            for (int i = 0; i < 300; i++) {
+              byte[] channel = bytes("c" + random.nextInt(3));
+              HintSubscription subscription = transport.subscribe(channel, message -> {});
+              if (random.nextBoolean()) {
+                assertThat(get(subscription.ready())).isTrue();
+                assertThat(subscribers(channel)).isEqualTo(1);
+              }
+              subscription.close();
+            }
+            return null;
+          }));
     }
     for (Future<?> each : running) {
       each.get(120, TimeUnit.SECONDS);

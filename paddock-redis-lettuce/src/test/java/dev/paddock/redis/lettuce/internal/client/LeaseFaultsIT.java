@@ -125,11 +125,10 @@ final class LeaseFaultsIT {
                       .leaseTime(Duration.ofSeconds(3))
                       .renewFor(Duration.ofMinutes(10)))
               .orElseThrow();
-      lease.onLost(
-          () -> {
-            stillValid[0] = !lease.remaining().isNegative();
-            lost.countDown();
-          });
+      lease.onLost(() -> {
+        stillValid[0] = !lease.remaining().isNegative();
+        lost.countDown();
+      });
       server.pause();
       try {
         assertThat(lost.await(60, TimeUnit.SECONDS)).isTrue();

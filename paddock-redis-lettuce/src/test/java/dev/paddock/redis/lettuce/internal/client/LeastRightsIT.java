@@ -65,13 +65,12 @@ final class LeastRightsIT {
           .isEqualTo(Map.of("a", "1", "b", "2"));
       cache.invalidateAll(several);
       assertThat(cache.getIfPresent("a")).isNull();
-      assertThatThrownBy(
-              () ->
-                  cache.get(
-                      "failing",
-                      key -> {
-                        throw new IllegalStateException("no luck");
-                      }))
+      assertThatThrownBy(() ->
+              cache.get(
+                  "failing",
+                  key -> {
+                    throw new IllegalStateException("no luck");
+                  }))
           .hasRootCauseMessage("no luck");
     }
   }
@@ -87,10 +86,9 @@ final class LeastRightsIT {
 
       Runnable untilHintsAreRefused =
           () ->
-              TransportTesting.waitUntil(
-                  () ->
-                      LeastRights.refused(server).stream()
-                          .anyMatch(entry -> entry.contains("subscribe")));
+              TransportTesting.waitUntil(() ->
+                  LeastRights.refused(server).stream()
+                      .anyMatch(entry -> entry.contains("subscribe")));
 
       assertThat(HerdIT.herd(uri, LeastRights.PREFIX, untilHintsAreRefused)).isEqualTo(1);
     }

@@ -64,11 +64,10 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     proxy.blackHoleUp(true);
     CompletableFuture<byte[]> first = transport.get(TEST_KEY).toCompletableFuture();
     // The connection is never reset, so only unanswered commands reveal that the peer is gone.
-    waitUntil(
-        () -> {
-          CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
-          return read.isCompletedExceptionally() && failsAsNotExecuted(read);
-        });
+    waitUntil(() -> {
+      CompletableFuture<byte[]> read = transport.get(TEST_KEY).toCompletableFuture();
+      return read.isCompletedExceptionally() && failsAsNotExecuted(read);
+    });
     assertThat(first).isNotDone();
     // The new connection's handshake was dropped too, so reset that connection.
     proxy.healByReset();
@@ -83,11 +82,10 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     for (int cut = 0; cut < 10; cut++) {
       Object node = transport.nodeOf(TEST_KEY);
       proxy.reset();
-      waitUntil(
-          () -> {
-            reads.add(transport.get(TEST_KEY).toCompletableFuture());
-            return !transport.nodeOf(TEST_KEY).equals(node);
-          });
+      waitUntil(() -> {
+        reads.add(transport.get(TEST_KEY).toCompletableFuture());
+        return !transport.nodeOf(TEST_KEY).equals(node);
+      });
     }
     for (CompletableFuture<byte[]> read : reads) {
       assertThat(get(read)).isNull();
@@ -102,12 +100,11 @@ final class LettuceFaultsIT extends TransportFaultsSuite<LettuceTransport> {
     server.kill();
     try {
       waitUntil(() -> !transport.gate().isUp());
-      waitUntil(
-          () ->
-              failsAsNotExecuted(transport.get(TEST_KEY))
-                  // Once the transport stops queuing commands for a reconnect, they must fail
-                  // immediately.
-                  && transport.get(TEST_KEY).toCompletableFuture().isCompletedExceptionally());
+      waitUntil(() ->
+          failsAsNotExecuted(transport.get(TEST_KEY))
+              // Once the transport stops queuing commands for a reconnect, they must fail
+              // immediately.
+              && transport.get(TEST_KEY).toCompletableFuture().isCompletedExceptionally());
       int before = transport.gate().pendingCount();
       for (int i = 0; i < 20_000; i++) {
         CompletableFuture<?> failed =

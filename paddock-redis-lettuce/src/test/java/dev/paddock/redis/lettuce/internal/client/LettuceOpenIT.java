@@ -113,9 +113,8 @@ final class LettuceOpenIT {
   private StoreException refusal(String uri, Duration connectTimeout) {
     LettuceStoreFactory factory = (LettuceStoreFactory) LettuceRedis.connect(uri);
     Throwable thrown =
-        catchThrowable(
-            () ->
-                factory.open(environment, new StoreOptions(connectTimeout, Duration.ofSeconds(1))));
+        catchThrowable(() ->
+            factory.open(environment, new StoreOptions(connectTimeout, Duration.ofSeconds(1))));
     assertThat(thrown).isInstanceOf(StoreException.class);
     assertThat(messages(thrown)).noneMatch(message -> message.contains(PASSWORD));
     assertThat(((StoreException) thrown).mayHaveHappened()).isFalse();
@@ -244,14 +243,13 @@ final class LettuceOpenIT {
   @Test
   void sentinelGivenAsAServer_errorSuggestsTheSentinelScheme() throws Exception {
     try (FakeServer sentinel =
-        new FakeServer(
-            request ->
-                switch (request.get(0)) {
-                  case "HELLO" -> FakeServer.hello("7.0.15");
-                  case "CLIENT" -> "+OK\r\n";
-                  case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\n");
-                  default -> "-ERR unknown command\r\n";
-                })) {
+        new FakeServer(request ->
+            switch (request.get(0)) {
+              case "HELLO" -> FakeServer.hello("7.0.15");
+              case "CLIENT" -> "+OK\r\n";
+              case "INFO" -> bulk("redis_version:7.0.15\r\nredis_mode:sentinel\r\n");
+              default -> "-ERR unknown command\r\n";
+            })) {
       assertThat(refusal("redis://127.0.0.1:" + sentinel.port()))
           .hasMessageContaining("is a Sentinel")
           .hasMessageContaining("redis-sentinel://");
@@ -288,13 +286,12 @@ final class LettuceOpenIT {
   @Test
   void tooOldVersion_isDetectedFromHelloIfInfoIsDenied() throws Exception {
     try (FakeServer old =
-        new FakeServer(
-            request ->
-                switch (request.get(0)) {
-                  case "HELLO" -> FakeServer.hello("3.2.9");
-                  case "CLIENT" -> "+OK\r\n";
-                  default -> "-NOPERM this user has no permissions\r\n";
-                })) {
+        new FakeServer(request ->
+            switch (request.get(0)) {
+              case "HELLO" -> FakeServer.hello("3.2.9");
+              case "CLIENT" -> "+OK\r\n";
+              default -> "-NOPERM this user has no permissions\r\n";
+            })) {
       assertThat(refusal("redis://127.0.0.1:" + old.port())).hasMessageContaining("3.2.9");
     }
   }
@@ -303,14 +300,13 @@ final class LettuceOpenIT {
   void open_onRedis3WithoutTheHelloCommand_failsAndNamesTheServerVersion() throws Exception {
     allowLettuceToDebugReplies();
     try (FakeServer ancient =
-        new FakeServer(
-            request ->
-                switch (request.get(0)) {
-                  case "HELLO" -> "-ERR unknown command `HELLO`, with args: " + request + "\r\n";
-                  case "AUTH", "PING", "CLIENT" -> "+OK\r\n";
-                  case "INFO" -> bulk("# Server\r\nredis_version:3.0.504\r\n");
-                  default -> "-ERR unknown command\r\n";
-                })) {
+        new FakeServer(request ->
+            switch (request.get(0)) {
+              case "HELLO" -> "-ERR unknown command `HELLO`, with args: " + request + "\r\n";
+              case "AUTH", "PING", "CLIENT" -> "+OK\r\n";
+              case "INFO" -> bulk("# Server\r\nredis_version:3.0.504\r\n");
+              default -> "-ERR unknown command\r\n";
+            })) {
       assertThat(refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + ancient.port()))
           .hasMessageContaining("3.0.504");
     }
@@ -393,13 +389,12 @@ final class LettuceOpenIT {
     assertThat(get(transport.get(KEY[0]))).isNull();
     admin.command("ACL", "DELUSER", "leaver");
     waitUntil(() -> !transport.gate().isUp());
-    waitUntil(
-        () -> {
-          Throwable thrown = awaitFailure(transport.get(KEY[0]));
-          assertThat(thrown).isInstanceOf(StoreException.class);
-          assertThat(messages(thrown)).noneMatch(message -> message.contains(PASSWORD));
-          return !((StoreException) thrown).mayHaveHappened();
-        });
+    waitUntil(() -> {
+      Throwable thrown = awaitFailure(transport.get(KEY[0]));
+      assertThat(thrown).isInstanceOf(StoreException.class);
+      assertThat(messages(thrown)).noneMatch(message -> message.contains(PASSWORD));
+      return !((StoreException) thrown).mayHaveHappened();
+    });
 
     // The transport must recover once the user exists again.
     admin.command("ACL", "SETUSER", "leaver", "on", ">" + PASSWORD, "~*", "&*", "+@all");
@@ -425,19 +420,15 @@ final class LettuceOpenIT {
     }
     RedisClient client = RedisClient.create();
     Throwable thrown =
-        catchThrowable(
-            () ->
-                open(
-                    LettuceRedis.using(client, RedisURI.create(server.uri() + "/99")),
-                    environment));
+        catchThrowable(() ->
+            open(LettuceRedis.using(client, RedisURI.create(server.uri() + "/99")), environment));
     assertThat(thrown).isInstanceOf(StoreException.class);
 
     waitUntil(() -> clients() == 0);
     client.shutdown(0, 2, TimeUnit.SECONDS);
-    waitUntil(
-        () ->
-            Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().startsWith("lettuce-")));
+    waitUntil(() ->
+        Thread.getAllStackTraces().keySet().stream()
+            .noneMatch(thread -> thread.getName().startsWith("lettuce-")));
   }
 
   private static long clients() {

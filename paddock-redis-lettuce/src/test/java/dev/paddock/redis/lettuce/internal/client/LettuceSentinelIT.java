@@ -90,10 +90,9 @@ final class LettuceSentinelIT {
 
   private StoreException refusal(StoreFactory factory, Duration connectTimeout) {
     Throwable thrown =
-        catchThrowable(
-            () ->
-                ((LettuceStoreFactory) factory)
-                    .open(environment, new StoreOptions(connectTimeout, Duration.ofSeconds(1))));
+        catchThrowable(() ->
+            ((LettuceStoreFactory) factory)
+                .open(environment, new StoreOptions(connectTimeout, Duration.ofSeconds(1))));
     assertThat(thrown).isInstanceOf(StoreException.class);
     StringWriter all = new StringWriter();
     thrown.printStackTrace(new PrintWriter(all));
@@ -182,11 +181,10 @@ final class LettuceSentinelIT {
     try (RedisCommands primary = next.connect()) {
       assertThat(primary.text("GET", "k")).isEqualTo("1");
       hints.set(0);
-      waitUntil(
-          () -> {
-            primary.command("PUBLISH", K, "");
-            return hints.get() > 0;
-          });
+      waitUntil(() -> {
+        primary.command("PUBLISH", K, "");
+        return hints.get() > 0;
+      });
       // Replicas forward messages too, so check that the new primary has the subscription.
       waitUntil(() -> subscribers(primary) == 1);
     }

@@ -205,11 +205,10 @@ final class LettuceTransportIT {
     try {
       transport
           .eval(bytes("return {}"), NONE, NONE)
-          .whenComplete(
-              (reply, failed) -> {
-                transport.close();
-                closed.complete(Thread.currentThread());
-              });
+          .whenComplete((reply, failed) -> {
+            transport.close();
+            closed.complete(Thread.currentThread());
+          });
     } finally {
       server.resume();
     }
@@ -359,10 +358,9 @@ final class LettuceTransportIT {
         .filter(thread -> !before.contains(thread))
         .map(Thread::getName)
         .filter(name -> !name.startsWith("paddock-") && !name.startsWith("awaitility"))
-        .filter(
-            name ->
-                Arrays.asList("process reaper", "Attach Listener", "Common-Cleaner").stream()
-                    .noneMatch(name::startsWith))
+        .filter(name ->
+            Arrays.asList("process reaper", "Attach Listener", "Common-Cleaner").stream()
+                .noneMatch(name::startsWith))
         .collect(Collectors.toSet());
   }
 }

@@ -35,12 +35,11 @@ final class NearCacheIT {
     return Paddock.newBuilder()
         .store(uri)
         .closeOnShutdown(false)
-        .listener(
-            event -> {
-              if (event instanceof CacheEvent.NearHit) {
-                hits.incrementAndGet();
-              }
-            })
+        .listener(event -> {
+          if (event instanceof CacheEvent.NearHit) {
+            hits.incrementAndGet();
+          }
+        })
         .build();
   }
 
@@ -58,12 +57,11 @@ final class NearCacheIT {
   private void awaitNear(Cache<String, String> cache, String key, String value) {
     Awaitility.await()
         .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              int before = nearHits.get();
-              assertThat(cache.getIfPresent(key)).isEqualTo(value);
-              assertThat(nearHits).hasValueGreaterThan(before);
-            });
+        .untilAsserted(() -> {
+          int before = nearHits.get();
+          assertThat(cache.getIfPresent(key)).isEqualTo(value);
+          assertThat(nearHits).hasValueGreaterThan(before);
+        });
   }
 
   private static void awaitValue(Cache<String, String> cache, String key, @Nullable String value) {

@@ -86,26 +86,25 @@ final class OutageIT {
     for (int i = 0; i < CALLERS; i++) {
       int caller = i;
       Thread thread =
-          new Thread(
-              () -> {
-                try {
-                  for (int n = caller; !stop.get(); n++) {
-                    String key = phase + n % KEYS;
-                    String value = cache.get(key, this::load);
-                    if (!("value of " + key).equals(value)) {
-                      errors.add(new AssertionError("got " + value));
-                    }
-                    answers.incrementAndGet();
-                    // Pause between calls, because busy-looping callers would only measure their
-                    // own contention.
-                    TimeUnit.MILLISECONDS.sleep(10);
-                  }
-                } catch (Throwable e) {
-                  errors.add(e);
-                } finally {
-                  done.countDown();
+          new Thread(() -> {
+            try {
+              for (int n = caller; !stop.get(); n++) {
+                String key = phase + n % KEYS;
+                String value = cache.get(key, this::load);
+                if (!("value of " + key).equals(value)) {
+                  errors.add(new AssertionError("got " + value));
                 }
-              });
+                answers.incrementAndGet();
+                // Pause between calls, because busy-looping callers would only measure their
+                // own contention.
+                TimeUnit.MILLISECONDS.sleep(10);
+              }
+            } catch (Throwable e) {
+              errors.add(e);
+            } finally {
+              done.countDown();
+            }
+          });
       thread.setDaemon(true);
       thread.start();
     }

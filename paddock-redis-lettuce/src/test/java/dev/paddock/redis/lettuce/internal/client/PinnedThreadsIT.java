@@ -107,24 +107,22 @@ final class PinnedThreadsIT {
       for (int i = 0; i < CALLERS; i++) {
         String key = prefix + i % KEYS;
         answers.add(
-            threads.submit(
-                () -> {
-                  callers.add(Thread.currentThread());
-                  return cache.get(
-                      key,
-                      k -> {
-                        loads.incrementAndGet();
-                        assertThat(finish.await(60, TimeUnit.SECONDS)).isTrue();
-                        return "v " + k;
-                      });
-                }));
+            threads.submit(() -> {
+              callers.add(Thread.currentThread());
+              return cache.get(
+                  key,
+                  k -> {
+                    loads.incrementAndGet();
+                    assertThat(finish.await(60, TimeUnit.SECONDS)).isTrue();
+                    return "v " + k;
+                  });
+            }));
       }
       Awaitility.await("all callers to wait, however many carriers there are")
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () ->
-                  loads.get() >= allLoads
-                      && callers.stream().filter(PinnedThreadsIT::isWaiting).count() == CALLERS);
+          .until(() ->
+              loads.get() >= allLoads
+                  && callers.stream().filter(PinnedThreadsIT::isWaiting).count() == CALLERS);
       finish.countDown();
       for (int i = 0; i < CALLERS; i++) {
         assertThat(answers.get(i).get(60, TimeUnit.SECONDS)).isEqualTo("v " + prefix + i % KEYS);

@@ -62,13 +62,12 @@ final class PubSubPreloaderIT {
               .redirectOutput(output.toFile())
               .start();
       try {
-        TransportTesting.waitUntil(
-            () -> {
-              String printed = Files.readString(output);
-              return printed.contains("connected: ")
-                  && printed.contains(RedisPubSubCommands.class.getName())
-                  && printed.contains("dev.paddock.internal.load.fill.FillWriter");
-            });
+        TransportTesting.waitUntil(() -> {
+          String printed = Files.readString(output);
+          return printed.contains("connected: ")
+              && printed.contains(RedisPubSubCommands.class.getName())
+              && printed.contains("dev.paddock.internal.load.fill.FillWriter");
+        });
         assertThat(connections(redis)).isEqualTo(before + 1);
       } finally {
         jvm.destroyForcibly().waitFor();

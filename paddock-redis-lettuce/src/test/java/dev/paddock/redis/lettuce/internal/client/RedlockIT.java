@@ -99,16 +99,15 @@ final class RedlockIT {
     @Nullable Lease[] lease = new Lease[1];
     await()
         .atMost(LIMIT)
-        .until(
-            () -> {
-              try {
-                Optional<Lease> one = lock.tryAcquire("job", THREE_SECONDS);
-                one.ifPresent(each -> lease[0] = each);
-                return one.isPresent();
-              } catch (StoreException e) {
-                return false;
-              }
-            });
+        .until(() -> {
+          try {
+            Optional<Lease> one = lock.tryAcquire("job", THREE_SECONDS);
+            one.ifPresent(each -> lease[0] = each);
+            return one.isPresent();
+          } catch (StoreException e) {
+            return false;
+          }
+        });
     return requireNonNull(lease[0]);
   }
 
@@ -299,10 +298,9 @@ final class RedlockIT {
     servers.get(2).restart();
 
     // Wait for a script to run, which shows that Lettuce reconnected and resent the request.
-    eventually(
-        () ->
-            servers.get(2).console().text("INFO", "commandstats").contains("cmdstat_evalsha")
-                || servers.get(2).console().text("INFO", "commandstats").contains("cmdstat_eval:"));
+    eventually(() ->
+        servers.get(2).console().text("INFO", "commandstats").contains("cmdstat_evalsha")
+            || servers.get(2).console().text("INFO", "commandstats").contains("cmdstat_eval:"));
     assertThat(isHeldOn(2)).isFalse();
     assertThat(votes(2)).isFalse();
     resume(3, 4);
@@ -327,25 +325,23 @@ final class RedlockIT {
     assertThat(lock.tryAcquire("job", THREE_SECONDS)).isEmpty();
     assertThat(another.inspect("job").join().verdict()).isEqualTo(Verdict.HELD);
     // The failed attempt may have locked one server. Wait until it is released in the background.
-    eventually(
-        () ->
-            another.inspect("job").join().nodes().stream()
-                .filter(node -> node.owner() != null)
-                .map(node -> String.valueOf(node.owner()))
-                .distinct()
-                .toList()
-                .equals(List.of(lease.uniqueId())));
+    eventually(() ->
+        another.inspect("job").join().nodes().stream()
+            .filter(node -> node.owner() != null)
+            .map(node -> String.valueOf(node.owner()))
+            .distinct()
+            .toList()
+            .equals(List.of(lease.uniqueId())));
     lease.close();
 
-    eventually(
-        () -> {
-          for (int i = 0; i < SIZE; i++) {
-            if (isHeldOn(i)) {
-              return false;
-            }
-          }
-          return true;
-        });
+    eventually(() -> {
+      for (int i = 0; i < SIZE; i++) {
+        if (isHeldOn(i)) {
+          return false;
+        }
+      }
+      return true;
+    });
   }
 
   // ---- releases that must get through
@@ -420,15 +416,14 @@ final class RedlockIT {
 
   private static Lease acquired(LeaseLock lock, LeaseOptions options) {
     @Nullable Lease[] lease = new Lease[1];
-    eventually(
-        () -> {
-          try {
-            lock.tryAcquire("job", options).ifPresent(each -> lease[0] = each);
-          } catch (StoreException e) {
-            return false;
-          }
-          return lease[0] != null;
-        });
+    eventually(() -> {
+      try {
+        lock.tryAcquire("job", options).ifPresent(each -> lease[0] = each);
+      } catch (StoreException e) {
+        return false;
+      }
+      return lease[0] != null;
+    });
     return requireNonNull(lease[0]);
   }
 
@@ -480,10 +475,9 @@ final class RedlockIT {
     }
     // Allow authentication failures, which occurred while the restarted server lacked the user.
     assertThat(servers)
-        .allSatisfy(
-            server ->
-                assertThat(LeastRights.refused(server))
-                    .allMatch(refusal -> refusal.contains("reason auth")));
+        .allSatisfy(server ->
+            assertThat(LeastRights.refused(server))
+                .allMatch(refusal -> refusal.contains("reason auth")));
   }
 
   @Test
@@ -531,23 +525,21 @@ final class RedlockIT {
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("are the same server");
     redlock().bootstrap(RedlockBootstrap.NEW_SERVERS);
-    assertThatThrownBy(
-            () ->
-                LeaseLock.newBuilder()
-                    .store(redlock().longestLease(Duration.ofMinutes(2)))
-                    .build()
-                    .close())
+    assertThatThrownBy(() ->
+            LeaseLock.newBuilder()
+                .store(redlock().longestLease(Duration.ofMinutes(2)))
+                .build()
+                .close())
         .hasMessageContaining("another longest lease");
     servers.get(1).console().command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
     assertThatThrownBy(this::open)
         .hasMessageContaining("allkeys-lru")
         .hasMessageContaining("noeviction");
-    assertThatThrownBy(
-            () ->
-                LeaseLock.newBuilder()
-                    .store(LettuceRedis.redlock(uris().subList(0, 2)))
-                    .build()
-                    .close())
+    assertThatThrownBy(() ->
+            LeaseLock.newBuilder()
+                .store(LettuceRedis.redlock(uris().subList(0, 2)))
+                .build()
+                .close())
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

@@ -49,12 +49,8 @@ final class RedlockOpenIT {
   void open_wrongPassword_isReportedWithoutPrintingIt() {
     servers.forEach(
         server -> server.console().command("ACL", "SETUSER", "app", "on", ">right", "+@all", "~*"));
-    assertThatThrownBy(
-            () ->
-                LeaseLock.newBuilder()
-                    .store(LettuceRedis.redlock(uris("app:wr0ng@")))
-                    .build()
-                    .close())
+    assertThatThrownBy(() ->
+            LeaseLock.newBuilder().store(LettuceRedis.redlock(uris("app:wr0ng@"))).build().close())
         .isInstanceOf(StoreException.class)
         .hasMessageContaining("0 of 3 servers")
         .hasMessageContaining("WRONGPASS")

@@ -194,12 +194,11 @@ final class ReplyGuardIT {
                     .limit(INCREMENTS / 2))
             .toList();
     Future<String> last = redis.get(slot + "small");
-    beforeAnyReply(
-        () -> {
-          connection.flushCommands();
-          connection.setAutoFlushCommands(true);
-          afterSending.run();
-        });
+    beforeAnyReply(() -> {
+      connection.flushCommands();
+      connection.setAutoFlushCommands(true);
+      afterSending.run();
+    });
 
     assertFails(first);
     assertOwnReply(last);

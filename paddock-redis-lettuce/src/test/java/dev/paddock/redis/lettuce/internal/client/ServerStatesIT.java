@@ -105,11 +105,10 @@ final class ServerStatesIT {
     assertThat(events)
         .filteredOn(CacheEvent.StoreFailed.class::isInstance)
         .isNotEmpty()
-        .allSatisfy(
-            event ->
-                assertThat(((CacheEvent.StoreFailed) event).error())
-                    .hasMessageContaining(error)
-                    .matches(thrown -> !thrown.mayHaveHappened()));
+        .allSatisfy(event ->
+            assertThat(((CacheEvent.StoreFailed) event).error())
+                .hasMessageContaining(error)
+                .matches(thrown -> !thrown.mayHaveHappened()));
     assertThat(events).noneMatch(CacheEvent.Miss.class::isInstance);
     assertThatExceptionOfType(StoreException.class)
         .isThrownBy(() -> cache.invalidate("changed"))
@@ -210,10 +209,8 @@ final class ServerStatesIT {
     assertThat(events)
         .filteredOn(CacheEvent.StoreFailed.class::isInstance)
         .isNotEmpty()
-        .allSatisfy(
-            event ->
-                assertThat(((CacheEvent.StoreFailed) event).error())
-                    .hasMessageContaining("READONLY"));
+        .allSatisfy(event ->
+            assertThat(((CacheEvent.StoreFailed) event).error()).hasMessageContaining("READONLY"));
     server.console().command("REPLICAOF", "NO", "ONE");
     healed();
   }

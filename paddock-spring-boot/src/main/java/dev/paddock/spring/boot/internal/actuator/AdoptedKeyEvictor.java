@@ -80,9 +80,8 @@ record AdoptedKeyEvictor(ConfigurableListableBeanFactory beans, String cacheName
 
   private boolean hasAdoptedWriter() {
     return ProtectionContext.adoptedStores(beans)
-        .flatMap(
-            store ->
-                store.caches().filter(each -> each.name().equals(cacheName)).map(store::usagesOf))
+        .flatMap(store ->
+            store.caches().filter(each -> each.name().equals(cacheName)).map(store::usagesOf))
         .anyMatch(usages -> usages.contains(CacheUsage.ADOPTED));
   }
 

@@ -51,9 +51,8 @@ public record PaddockHealth(String status, Map<String, Object> details) {
     }
     boolean lagging =
         outboxes.values().stream()
-            .anyMatch(
-                state ->
-                    !state.databaseAvailable() || state.oldestAge().compareTo(MAX_OUTBOX_LAG) > 0);
+            .anyMatch(state ->
+                !state.databaseAvailable() || state.oldestAge().compareTo(MAX_OUTBOX_LAG) > 0);
     Map<String, Object> all = new LinkedHashMap<>(details);
     all.put("outbox", describeOutboxes(outboxes));
     return new PaddockHealth(lagging && status.equals(UP) ? DEGRADED : status, all);
@@ -61,17 +60,16 @@ public record PaddockHealth(String status, Map<String, Object> details) {
 
   static Map<String, Object> describeOutboxes(Map<String, OutboxState> outboxes) {
     Map<String, Object> all = new LinkedHashMap<>();
-    outboxes.forEach(
-        (name, state) ->
-            all.put(
-                name,
-                Map.of(
-                    "backlog",
-                    state.backlog(),
-                    "oldestAge",
-                    state.oldestAge().toString(),
-                    "databaseAvailable",
-                    state.databaseAvailable())));
+    outboxes.forEach((name, state) ->
+        all.put(
+            name,
+            Map.of(
+                "backlog",
+                state.backlog(),
+                "oldestAge",
+                state.oldestAge().toString(),
+                "databaseAvailable",
+                state.databaseAvailable())));
     return all;
   }
 

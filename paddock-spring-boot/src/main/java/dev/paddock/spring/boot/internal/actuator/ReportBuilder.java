@@ -83,9 +83,8 @@ final class ReportBuilder {
   private Map<String, CacheReport> buildReports(UnaryOperator<String> rowName) {
     Map<String, String> managed = new HashMap<>();
     managers.stream()
-        .filter(
-            manager ->
-                new CacheGraph(manager).nodesOfType(OwnCacheMarker.class).findAny().isPresent())
+        .filter(manager ->
+            new CacheGraph(manager).nodesOfType(OwnCacheMarker.class).findAny().isPresent())
         .flatMap(manager -> manager.getCacheNames().stream())
         .forEach(name -> managed.put(CacheOptions.engineCacheName(name), name));
     Map<String, CacheReport> all = new LinkedHashMap<>();
@@ -98,15 +97,11 @@ final class ReportBuilder {
     Map<String, CacheExpiry.ConfiguredExpiry> expiries =
         CacheExpiry.configuredExpiries(managerGraphs, rowName);
     ProtectionContext.adoptedStores(beans)
-        .flatMap(
-            store ->
-                store
-                    .caches()
-                    .map(cache -> new AdoptedInstance(store, cache, store.usagesOf(cache))))
+        .flatMap(store ->
+            store.caches().map(cache -> new AdoptedInstance(store, cache, store.usagesOf(cache))))
         .collect(Collectors.groupingBy(each -> rowName.apply(each.cache.name())))
-        .forEach(
-            (name, group) ->
-                all.putIfAbsent(name, buildAdoptedReport(name, group, expiries.get(name))));
+        .forEach((name, group) ->
+            all.putIfAbsent(name, buildAdoptedReport(name, group, expiries.get(name))));
     return all;
   }
 

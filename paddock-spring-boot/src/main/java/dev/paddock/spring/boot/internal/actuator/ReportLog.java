@@ -87,21 +87,19 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
   private static String formatTable(Map<String, CacheReport> reports) {
     List<List<String>> rows = new ArrayList<>(List.of(COLUMNS));
     StringBuilder advice = new StringBuilder();
-    reports.forEach(
-        (name, report) -> {
-          Map<String, Object> cells = new LinkedHashMap<>(report.settings());
-          cells.putAll(report.toJsonMap());
-          cells.put("cache", Logs.escape(name));
-          cells.put("protection", report.protectionName());
-          rows.add(
-              COLUMNS.stream().map(column -> cells.getOrDefault(column, "-").toString()).toList());
-          for (String note : report.notes().values()) {
-            advice.append("\n# " + Logs.escape(name) + ": " + note);
-          }
-          if (report.advice() != null) {
-            advice.append("\n# " + report.advice().reason() + "\n" + report.advice().property());
-          }
-        });
+    reports.forEach((name, report) -> {
+      Map<String, Object> cells = new LinkedHashMap<>(report.settings());
+      cells.putAll(report.toJsonMap());
+      cells.put("cache", Logs.escape(name));
+      cells.put("protection", report.protectionName());
+      rows.add(COLUMNS.stream().map(column -> cells.getOrDefault(column, "-").toString()).toList());
+      for (String note : report.notes().values()) {
+        advice.append("\n# " + Logs.escape(name) + ": " + note);
+      }
+      if (report.advice() != null) {
+        advice.append("\n# " + report.advice().reason() + "\n" + report.advice().property());
+      }
+    });
     int[] widths = new int[COLUMNS.size()];
     for (List<String> row : rows) {
       for (int i = 0; i < widths.length; i++) {

@@ -45,10 +45,9 @@ public final class AdoptedWriter implements MethodInterceptor {
         !SpringInternals.isDefaultWriter(target)
             && !Modifier.isFinal(type.getModifiers())
             && Arrays.stream(type.getMethods())
-                .noneMatch(
-                    method ->
-                        method.getDeclaringClass() != Object.class
-                            && Modifier.isFinal(method.getModifiers())));
+                .noneMatch(method ->
+                    method.getDeclaringClass() != Object.class
+                        && Modifier.isFinal(method.getModifiers())));
     factory.addAdvice(new AdoptedWriter(target));
     return (RedisCacheWriter) factory.getProxy(type.getClassLoader());
   }

@@ -77,11 +77,10 @@ public final class CacheGraph {
   /** Returns whether a manager or cache is a proxy with no fixed target, such as a scoped bean. */
   public boolean hasUnresolvedProxy() {
     return nodes.stream()
-        .anyMatch(
-            node ->
-                AopUtils.isAopProxy(node)
-                    && (node instanceof CacheManager || node instanceof Cache)
-                    && AopProxyUtils.getSingletonTarget(node) == null);
+        .anyMatch(node ->
+            AopUtils.isAopProxy(node)
+                && (node instanceof CacheManager || node instanceof Cache)
+                && AopProxyUtils.getSingletonTarget(node) == null);
   }
 
   private void visit(@Nullable Object node) {

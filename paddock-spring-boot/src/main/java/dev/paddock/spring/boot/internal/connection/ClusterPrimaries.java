@@ -45,12 +45,11 @@ public final class ClusterPrimaries {
     }
     return route
         .sendUnordered(true, ClusterPrimaries::of, null)
-        .thenCompose(
-            nodes ->
-                CompletableFuture.allOf(
-                    nodes.stream()
-                        .map(node -> route.sendUnordered(true, redis -> check(redis, node), null))
-                        .toArray(CompletableFuture[]::new)));
+        .thenCompose(nodes ->
+            CompletableFuture.allOf(
+                nodes.stream()
+                    .map(node -> route.sendUnordered(true, redis -> check(redis, node), null))
+                    .toArray(CompletableFuture[]::new)));
   }
 
   /**
@@ -62,19 +61,18 @@ public final class ClusterPrimaries {
       return completedFuture(true);
     }
     return checkAll(route)
-        .whenComplete(
-            (up, failure) -> {
-              if (failure == null) {
-                route.warnedOfSkippedPrimary.set(false);
-              } else if (!FactoryTraits.isStopped(route.factory())
-                  && !route.warnedOfSkippedPrimary.getAndSet(true)) {
-                Logs.of(ClusterPrimaries.class)
-                    .warn(
-                        "A Cluster primary does not answer, so a clear may have skipped its keys."
-                            + " Paddock replays the clear of a cache. Call deleteMatching again"
-                            + " yourself, unless return-when-queued is set.");
-              }
-            });
+        .whenComplete((up, failure) -> {
+          if (failure == null) {
+            route.warnedOfSkippedPrimary.set(false);
+          } else if (!FactoryTraits.isStopped(route.factory())
+              && !route.warnedOfSkippedPrimary.getAndSet(true)) {
+            Logs.of(ClusterPrimaries.class)
+                .warn(
+                    "A Cluster primary does not answer, so a clear may have skipped its keys."
+                        + " Paddock replays the clear of a cache. Call deleteMatching again"
+                        + " yourself, unless return-when-queued is set.");
+          }
+        });
   }
 
   private static boolean check(RedisConnection connection, RedisClusterNode node) {

@@ -78,11 +78,10 @@ final class DedicatedLettuceStores {
   private List<RedisURI> seedUris(RedisClusterConfiguration cluster) {
     List<RedisURI> seeds =
         cluster.getClusterNodes().stream()
-            .map(
-                node ->
-                    RedisURI.create(
-                        requireNonNull(node.getHost(), "host of a cluster's node"),
-                        requireNonNullElse(node.getPort(), RedisURI.DEFAULT_REDIS_PORT)))
+            .map(node ->
+                RedisURI.create(
+                    requireNonNull(node.getHost(), "host of a cluster's node"),
+                    requireNonNullElse(node.getPort(), RedisURI.DEFAULT_REDIS_PORT)))
             .toList();
     applySettings(seeds, false);
     return seeds;

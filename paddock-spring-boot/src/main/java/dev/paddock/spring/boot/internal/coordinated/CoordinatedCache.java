@@ -163,14 +163,13 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   /** Evicts a key without revoking its lease, which a newer load may hold by now. */
   void evictKeepingLease(Object key) {
     try {
-      CoordinatedCaches.callWithoutProxies(
-          () -> {
-            if (transactionAware) {
-              return cache.evictIfPresent(key);
-            }
-            cache.evict(key);
-            return true;
-          });
+      CoordinatedCaches.callWithoutProxies(() -> {
+        if (transactionAware) {
+          return cache.evictIfPresent(key);
+        }
+        cache.evict(key);
+        return true;
+      });
     } catch (RuntimeException e) {
       // Only log the failure, because the caller did not ask for this eviction.
       Logs.of(CoordinatedCache.class)
@@ -200,12 +199,11 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
       ThreadUtils.awaitQuietly(
           fence
               .whenSettled()
-              .thenRun(
-                  () -> {
-                    if (!fence.isDone()) {
-                      onRevocationTimeout();
-                    }
-                  }),
+              .thenRun(() -> {
+                if (!fence.isDone()) {
+                  onRevocationTimeout();
+                }
+              }),
           store().commandTimeout());
       CommitRevocations.revokeAgainLater(this, range);
     }

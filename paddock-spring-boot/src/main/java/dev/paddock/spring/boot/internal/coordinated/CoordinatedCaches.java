@@ -96,10 +96,9 @@ public final class CoordinatedCaches {
   public static @Nullable String findEnablingProperty(PaddockProperties properties) {
     return CacheOptions.cacheNames(properties).stream()
         .filter(name -> isCoordinationRequested(name, properties))
-        .map(
-            name ->
-                CacheOptions.sourcePropertyName(
-                    name, properties, "coordinate", CacheSettings::getCoordinate))
+        .map(name ->
+            CacheOptions.sourcePropertyName(
+                name, properties, "coordinate", CacheSettings::getCoordinate))
         .findFirst()
         .orElse(null);
   }
@@ -161,16 +160,15 @@ public final class CoordinatedCaches {
     AdoptedStore store = adoption.findOrOpenStore(redis);
     return store == null
         ? null
-        : sharedState.updateAndGet(
-            known ->
-                known != null && known.store == store
-                    ? known
-                    : new SharedState(
-                        store,
-                        new LeaseRevoker(store),
-                        keyFormat.get(),
-                        l1Detector,
-                        new ConcurrentHashMap<>()));
+        : sharedState.updateAndGet(known ->
+            known != null && known.store == store
+                ? known
+                : new SharedState(
+                    store,
+                    new LeaseRevoker(store),
+                    keyFormat.get(),
+                    l1Detector,
+                    new ConcurrentHashMap<>()));
   }
 
   private Kind classifyCache(Cache cache) {

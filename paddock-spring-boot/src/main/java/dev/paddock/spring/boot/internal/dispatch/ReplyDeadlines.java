@@ -42,18 +42,17 @@ public final class ReplyDeadlines {
     deadlineByPendingReply.put(
         reply, System.nanoTime() + timeoutNanos + (isScan ? SCAN_GRACE_NANOS : 0));
     var unused =
-        reply.whenComplete(
-            (value, failure) -> {
-              deadlineByPendingReply.remove(reply);
-              if (failure == null) {
-                result.complete(value);
-              } else {
-                result.completeExceptionally(
-                    reply.isCancelled()
-                        ? new QueryTimeoutException("The Redis command got no reply in time")
-                        : failure);
-              }
-            });
+        reply.whenComplete((value, failure) -> {
+          deadlineByPendingReply.remove(reply);
+          if (failure == null) {
+            result.complete(value);
+          } else {
+            result.completeExceptionally(
+                reply.isCancelled()
+                    ? new QueryTimeoutException("The Redis command got no reply in time")
+                    : failure);
+          }
+        });
     scheduleOverdueCheck();
     return result;
   }
@@ -68,12 +67,11 @@ public final class ReplyDeadlines {
 
   private void cancelOverdue() {
     long now = System.nanoTime();
-    deadlineByPendingReply.forEach(
-        (reply, deadline) -> {
-          if (now - deadline >= 0) {
-            reply.cancel(false);
-          }
-        });
+    deadlineByPendingReply.forEach((reply, deadline) -> {
+      if (now - deadline >= 0) {
+        reply.cancel(false);
+      }
+    });
     checkScheduled.set(false);
     scheduleOverdueCheck();
   }

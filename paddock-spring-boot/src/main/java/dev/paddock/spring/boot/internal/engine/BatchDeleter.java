@@ -62,13 +62,12 @@ public record BatchDeleter(ClearGuard guard, boolean deletesReceipts) {
                   Flux<byte[]> keys = KeyLister.Reactive.list(lister, route, redis, pattern);
                   return new ReactiveDeleter().delete(keys.doOnError(onListingFailure), redis);
                 })
-        .exceptionallyCompose(
-            failure -> {
-              KeyLister next = fallback.get();
-              return next == null
-                  ? CompletableFuture.failedFuture(failure)
-                  : deleteMatching(route, next, pattern);
-            });
+        .exceptionallyCompose(failure -> {
+          KeyLister next = fallback.get();
+          return next == null
+              ? CompletableFuture.failedFuture(failure)
+              : deleteMatching(route, next, pattern);
+        });
   }
 
   /** Deletes keys in batches. Returns how many existed, or 0 in a pipeline or MULTI. */

@@ -71,14 +71,13 @@ public final class GuardedRead {
       onFailure(e, true);
       throw e;
     }
-    return reply.whenComplete(
-        (value, failure) -> {
-          if (failure == null) {
-            recordReply();
-          } else {
-            onFailure(FutureErrors.unwrap(failure), true);
-          }
-        });
+    return reply.whenComplete((value, failure) -> {
+      if (failure == null) {
+        recordReply();
+      } else {
+        onFailure(FutureErrors.unwrap(failure), true);
+      }
+    });
   }
 
   private @Nullable RuntimeException rejectIfCircuitOpen() {

@@ -125,13 +125,12 @@ public final class ProtectionSwitch
     if (aliases.add(declaredName, cache, hasOwnSettings)) {
       lock.lock();
       try {
-        protectorsByStore.forEach(
-            (store, byName) -> {
-              Protector engine = byName.get(cache);
-              if (engine != null) {
-                applyModeToEngine(store, cache, engine);
-              }
-            });
+        protectorsByStore.forEach((store, byName) -> {
+          Protector engine = byName.get(cache);
+          if (engine != null) {
+            applyModeToEngine(store, cache, engine);
+          }
+        });
       } finally {
         lock.unlock();
       }
@@ -173,38 +172,33 @@ public final class ProtectionSwitch
       throw new IllegalArgumentException(
           "the name of a cache must not be empty or have control characters");
     }
-    updateModes(
-        () -> {
-          if (overrideByCache.size() >= MAX_CACHE_OVERRIDES
-              && !overrideByCache.containsKey(cache)) {
-            throw new IllegalStateException(
-                MAX_CACHE_OVERRIDES
-                    + " caches have been switched by name. Switch all caches instead.");
-          }
-          overrideByCache.put(cache, new ModeOverride(mode, configuredModes, ++overrideSequence));
-          logSwitch("cache \"" + cache + "\"", mode);
-        });
+    updateModes(() -> {
+      if (overrideByCache.size() >= MAX_CACHE_OVERRIDES && !overrideByCache.containsKey(cache)) {
+        throw new IllegalStateException(
+            MAX_CACHE_OVERRIDES + " caches have been switched by name. Switch all caches instead.");
+      }
+      overrideByCache.put(cache, new ModeOverride(mode, configuredModes, ++overrideSequence));
+      logSwitch("cache \"" + cache + "\"", mode);
+    });
   }
 
   @Override
   public void setAll(ProtectionMode mode) {
     requireNonNull(mode, "mode");
-    updateModes(
-        () -> {
-          overrideByCache.clear();
-          overrideForAllCaches = new ModeOverride(mode, configuredModes, ++overrideSequence);
-          logSwitch("all caches", mode);
-        });
+    updateModes(() -> {
+      overrideByCache.clear();
+      overrideForAllCaches = new ModeOverride(mode, configuredModes, ++overrideSequence);
+      logSwitch("all caches", mode);
+    });
   }
 
   @Override
   public void reset() {
-    updateModes(
-        () -> {
-          overrideByCache.clear();
-          overrideForAllCaches = null;
-          log.info("Protection of all caches follows their properties again.");
-        });
+    updateModes(() -> {
+      overrideByCache.clear();
+      overrideForAllCaches = null;
+      log.info("Protection of all caches follows their properties again.");
+    });
   }
 
   @Override
@@ -279,9 +273,8 @@ public final class ProtectionSwitch
     lock.lock();
     try {
       change.run();
-      protectorsByStore.forEach(
-          (store, byName) ->
-              byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
+      protectorsByStore.forEach((store, byName) ->
+          byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
       // Apply all modes before releasing waiters. A released waiter may go on to load a key of
       // another cache, and must see that cache's new mode.
       protectorsByStore

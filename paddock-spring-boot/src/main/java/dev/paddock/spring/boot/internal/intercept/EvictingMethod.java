@@ -72,15 +72,11 @@ record EvictingMethod(Method method, CommitRevocations evictions) {
             return work.cancel(interrupt) && super.cancel(interrupt);
           }
         };
-    work.whenComplete(
-        (value, failure) ->
-            CompletableFuture.completedFuture(revocation)
-                .thenCompose(Supplier::get)
-                .handle(
-                    (revoked, unrevoked) ->
-                        failure == null
-                            ? result.complete(value)
-                            : result.completeExceptionally(failure)));
+    work.whenComplete((value, failure) ->
+        CompletableFuture.completedFuture(revocation)
+            .thenCompose(Supplier::get)
+            .handle((revoked, unrevoked) ->
+                failure == null ? result.complete(value) : result.completeExceptionally(failure)));
     return result;
   }
 

@@ -93,14 +93,13 @@ final class MicrometerCallTrace extends CallTrace {
       return method.get();
     }
     return requireNonNull(runInSpan(span, method::get))
-        .whenComplete(
-            (value, failure) -> {
-              if (failure == null) {
-                endSpan(span, "loaded");
-              } else {
-                endSpanWithFailure(span, failure);
-              }
-            });
+        .whenComplete((value, failure) -> {
+          if (failure == null) {
+            endSpan(span, "loaded");
+          } else {
+            endSpanWithFailure(span, failure);
+          }
+        });
   }
 
   /** Returns null if there is no parent span, or observations of this name are disabled. */

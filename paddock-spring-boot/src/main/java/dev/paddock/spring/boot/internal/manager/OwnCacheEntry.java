@@ -139,11 +139,10 @@ public final class OwnCacheEntry implements ProtectedEntry {
         ActiveLoad.callInScope(
             ActiveLoad.permitScopeOf(parent), () -> asyncGetOrLoad.apply(method));
     left.thenRun(() -> read.cancel(false));
-    return read.exceptionallyCompose(
-        failure ->
-            FutureErrors.unwrap(failure) instanceof VetoedResult vetoed
-                ? CompletableFuture.<@Nullable Object>completedFuture(vetoed.result)
-                : read);
+    return read.exceptionallyCompose(failure ->
+        FutureErrors.unwrap(failure) instanceof VetoedResult vetoed
+            ? CompletableFuture.<@Nullable Object>completedFuture(vetoed.result)
+            : read);
   }
 
   /** Ignores Spring's put, because the engine stores the loader's result itself. */

@@ -47,11 +47,10 @@ record OwnKeyRevoker(Cache<Object, Object> cache, Object key) implements CommitR
     }
     return completedFuture(key)
         .thenCompose(cache::lookupAsync)
-        .thenCompose(
-            found ->
-                found.isMissing() || found.stale()
-                    ? cache.invalidateAsync(key).thenApply(invalidated -> true)
-                    : completedFuture(true))
+        .thenCompose(found ->
+            found.isMissing() || found.stale()
+                ? cache.invalidateAsync(key).thenApply(invalidated -> true)
+                : completedFuture(true))
         .exceptionally(failure -> false);
   }
 }

@@ -89,14 +89,13 @@ final class PrefixGuard {
         return checkPrefixAndLoad();
       }
       // Apply the decorator already here, so that the check sees what the method will see.
-      return scope.<@Nullable Object>resume(
-          () -> {
-            try {
-              return checkPrefixAndLoad();
-            } catch (Exception e) {
-              throw SharedLoad.toUnchecked(e);
-            }
-          });
+      return scope.<@Nullable Object>resume(() -> {
+        try {
+          return checkPrefixAndLoad();
+        } catch (Exception e) {
+          throw SharedLoad.toUnchecked(e);
+        }
+      });
     }
 
     private @Nullable Object checkPrefixAndLoad() throws Exception {

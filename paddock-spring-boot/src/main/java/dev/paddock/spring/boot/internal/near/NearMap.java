@@ -142,11 +142,10 @@ final class NearMap {
 
   void dropExpired() {
     long now = environment.nanoTime();
-    entries.forEach(
-        (key, entry) -> {
-          if (entry.hasExpired(now)) {
-            remove(key, entry);
-          }
-        });
+    entries.forEach((key, entry) -> {
+      if (entry.hasExpired(now)) {
+        remove(key, entry);
+      }
+    });
   }
 }

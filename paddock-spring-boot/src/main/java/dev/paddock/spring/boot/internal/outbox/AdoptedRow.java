@@ -75,14 +75,13 @@ record AdoptedRow(String cacheName, KeyRange range, Map<KeyRange, byte[]> keptDi
     if (range.isPattern() && !keptDigests.isEmpty()) {
       out.writeBytes(encodeInt(keptDigests.size()));
     }
-    keptDigests.forEach(
-        (key, digest) -> {
-          if (range.isPattern()) {
-            out.writeBytes(encodeInt(key.text().length()));
-            out.writeBytes(key.bytes());
-          }
-          out.writeBytes(digest);
-        });
+    keptDigests.forEach((key, digest) -> {
+      if (range.isPattern()) {
+        out.writeBytes(encodeInt(key.text().length()));
+        out.writeBytes(key.bytes());
+      }
+      out.writeBytes(digest);
+    });
     out.writeBytes(range.bytes());
     return out.toByteArray();
   }

@@ -57,11 +57,10 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
 
   @Override
   public void beforePut(AdoptedWrites writes, byte[] key) {
-    outboxRecorder.onRollback(
-        () -> {
-          delayedPuts.drop(KeyRange.key(key));
-          writes.evictInBackground(key);
-        });
+    outboxRecorder.onRollback(() -> {
+      delayedPuts.drop(KeyRange.key(key));
+      writes.evictInBackground(key);
+    });
   }
 
   @Override

@@ -151,11 +151,10 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
     // Create lazy cache managers too, so that their relays run even if nothing here uses them.
     beans
         .getBeansOfType(CacheManager.class, false, true)
-        .forEach(
-            (name, manager) -> {
-              beans.registerDependentBean(name, BEAN_NAME);
-              protection.adoption().adopt(manager);
-            });
+        .forEach((name, manager) -> {
+          beans.registerDependentBean(name, BEAN_NAME);
+          protection.adoption().adopt(manager);
+        });
     ownCacheManagers()
         .forEach(own -> own.useOutbox(open(nameForOwnCaches, own.paddock(), null, null)));
     var names =

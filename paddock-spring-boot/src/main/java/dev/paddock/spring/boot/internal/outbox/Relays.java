@@ -178,12 +178,11 @@ final class Relays {
       discoveryTimer =
           env.schedule(
               () ->
-                  runInBackground(
-                      () -> {
-                        changeLogKeepAlive.run();
-                        var unused = searchAll(source -> lastSearchOf(source).isDone());
-                        scheduleDiscovery();
-                      }),
+                  runInBackground(() -> {
+                    changeLogKeepAlive.run();
+                    var unused = searchAll(source -> lastSearchOf(source).isDone());
+                    scheduleDiscovery();
+                  }),
               DISCOVERY_INTERVAL_NANOS);
     } catch (RejectedExecutionException engineClosed) {
       // The engine is closed, and the relays have stopped with it.
@@ -210,15 +209,14 @@ final class Relays {
     databases.keySet().retainAll(targets.values());
     searches.keySet().retainAll(targets.values());
     List<CompletableFuture<?>> begun = new ArrayList<>();
-    targets.forEach(
-        (label, source) -> {
-          if (chosen.test(source)) {
-            CompletableFuture<?> next =
-                searchAfterPrevious(source, () -> search(label, source, targets.size() == 1));
-            begun.add(next);
-            ThreadUtils.awaitQuietly(next, SEARCH_HEAD_START);
-          }
-        });
+    targets.forEach((label, source) -> {
+      if (chosen.test(source)) {
+        CompletableFuture<?> next =
+            searchAfterPrevious(source, () -> search(label, source, targets.size() == 1));
+        begun.add(next);
+        ThreadUtils.awaitQuietly(next, SEARCH_HEAD_START);
+      }
+    });
     return CompletableFuture.allOf(begun.toArray(CompletableFuture[]::new));
   }
 

@@ -40,17 +40,13 @@ final class ScriptlessDelivery {
 
   CompletionStage<Generation> fallBackToInfo(CompletionStage<Generation> byScript) {
     return byScript
-        .whenComplete(
-            (read, failure) -> {
-              if (failure == null || RedisError.isEvalRefused(failure)) {
-                scriptsRefused = failure != null;
-              }
-            })
-        .exceptionallyCompose(
-            failure ->
-                RedisError.isEvalRefused(failure)
-                    ? readGenerationFromInfo()
-                    : failedFuture(failure));
+        .whenComplete((read, failure) -> {
+          if (failure == null || RedisError.isEvalRefused(failure)) {
+            scriptsRefused = failure != null;
+          }
+        })
+        .exceptionallyCompose(failure ->
+            RedisError.isEvalRefused(failure) ? readGenerationFromInfo() : failedFuture(failure));
   }
 
   CompletionStage<?> evict(byte[] key) {
@@ -68,11 +64,10 @@ final class ScriptlessDelivery {
                   connection -> requireNonNull(connection.serverCommands().info()),
                   () -> connection -> connection.serverCommands().info())
               .thenApply(ScriptlessDelivery::generationOf)
-              .exceptionallyCompose(
-                  failure ->
-                      FactoryRoute.isOutage(failure)
-                          ? failedFuture(failure)
-                          : completedFuture(Generation.UNKNOWN));
+              .exceptionallyCompose(failure ->
+                  FactoryRoute.isOutage(failure)
+                      ? failedFuture(failure)
+                      : completedFuture(Generation.UNKNOWN));
     }
     return latestGeneration;
   }

@@ -66,11 +66,10 @@ final class SpareDelivery implements DeliveryRoute {
         reply =
             transport
                 .timeMicros(new byte[0])
-                .exceptionallyCompose(
-                    failure ->
-                        RedisError.isEvalRefused(failure)
-                            ? CompletableFuture.completedFuture(0L)
-                            : CompletableFuture.failedFuture(failure))
+                .exceptionallyCompose(failure ->
+                    RedisError.isEvalRefused(failure)
+                        ? CompletableFuture.completedFuture(0L)
+                        : CompletableFuture.failedFuture(failure))
                 .toCompletableFuture();
       }
       return lastProbeFailed;

@@ -75,10 +75,9 @@ final class TransactionStart {
     return !resources.isEmpty()
         && resources.stream().allMatch(ConnectionHolder.class::isInstance)
         && resources.stream()
-            .allMatch(
-                each ->
-                    readCommittedByConnection.computeIfAbsent(
-                        (ConnectionHolder) each, TransactionStart::isReadCommitted));
+            .allMatch(each ->
+                readCommittedByConnection.computeIfAbsent(
+                    (ConnectionHolder) each, TransactionStart::isReadCommitted));
   }
 
   private static boolean isReadCommitted(ConnectionHolder holder) {

@@ -59,18 +59,16 @@ public final class CommitWatch {
   /** Makes a Mono or Flux report to its subscriber's watch. Returns other results unchanged. */
   public static @Nullable Object watch(@Nullable Object work) {
     if (work instanceof Mono<?> mono) {
-      return Mono.deferContextual(
-          context -> {
-            Runnable settle = register(context);
-            return mono.doOnCancel(settle).doOnError(error -> settle.run());
-          });
+      return Mono.deferContextual(context -> {
+        Runnable settle = register(context);
+        return mono.doOnCancel(settle).doOnError(error -> settle.run());
+      });
     }
     if (work instanceof Flux<?> flux) {
-      return Flux.deferContextual(
-          context -> {
-            Runnable settle = register(context);
-            return flux.doOnCancel(settle).doOnError(error -> settle.run());
-          });
+      return Flux.deferContextual(context -> {
+        Runnable settle = register(context);
+        return flux.doOnCancel(settle).doOnError(error -> settle.run());
+      });
     }
     return work;
   }

@@ -29,11 +29,10 @@ public interface ChangeCheck {
   default void evictIfOutdated(Runnable evictInBackground) {
     var unused =
         isCurrent()
-            .thenAccept(
-                current -> {
-                  if (!current) {
-                    evictInBackground.run();
-                  }
-                });
+            .thenAccept(current -> {
+              if (!current) {
+                evictInBackground.run();
+              }
+            });
   }
 }

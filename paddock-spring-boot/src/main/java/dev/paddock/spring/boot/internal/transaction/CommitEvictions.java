@@ -103,27 +103,25 @@ public final class CommitEvictions {
    */
   List<Pending> start(BiConsumer<Evictor, KeyRange> onEvicted) {
     List<Pending> started = new ArrayList<>();
-    keys.forEach(
-        (evictor, ofCache) -> {
-          boolean waits = isWorthWaitingFor(evictor);
-          List<Pending> commands = new ArrayList<>();
-          Deleter deleter = evictor.newDeleter();
-          List<Grant> own = evictor.ownGrants(ofCache.keySet());
-          List<KeyRange> batch = new ArrayList<>();
-          ofCache.forEach(
-              (key, digest) -> {
-                onEvicted.accept(evictor, key);
-                if (digest == null) {
-                  batch.add(key);
-                } else {
-                  commands.add(evictor.sequencer().evictOtherValue(key, digest, deleter, own));
-                }
-              });
-          commands.add(evictor.sequencer().evictInBackground(batch, deleter, own));
-          if (waits) {
-            started.addAll(commands);
-          }
-        });
+    keys.forEach((evictor, ofCache) -> {
+      boolean waits = isWorthWaitingFor(evictor);
+      List<Pending> commands = new ArrayList<>();
+      Deleter deleter = evictor.newDeleter();
+      List<Grant> own = evictor.ownGrants(ofCache.keySet());
+      List<KeyRange> batch = new ArrayList<>();
+      ofCache.forEach((key, digest) -> {
+        onEvicted.accept(evictor, key);
+        if (digest == null) {
+          batch.add(key);
+        } else {
+          commands.add(evictor.sequencer().evictOtherValue(key, digest, deleter, own));
+        }
+      });
+      commands.add(evictor.sequencer().evictInBackground(batch, deleter, own));
+      if (waits) {
+        started.addAll(commands);
+      }
+    });
     return started;
   }
 

@@ -280,11 +280,10 @@ enum CollectionKind {
   static List<@Nullable Object> items(Object container) {
     if (container instanceof Map<?, ?> map) {
       List<@Nullable Object> items = new ArrayList<>();
-      map.forEach(
-          (key, value) -> {
-            items.add(key);
-            items.add(value);
-          });
+      map.forEach((key, value) -> {
+        items.add(key);
+        items.add(value);
+      });
       return items;
     }
     return new ArrayList<>((Collection<?>) container);

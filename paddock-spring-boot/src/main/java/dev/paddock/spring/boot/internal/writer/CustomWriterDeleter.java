@@ -35,18 +35,17 @@ final class CustomWriterDeleter extends FactoryDeleter {
     RedisCacheWriter target = writer.writerWithoutStats();
     return writer
         .route()
-        .submitTask(
-            () -> {
-              byte[] stored = keptDigest == null ? null : target.get(cacheName, key);
-              if (stored != null && RawValues.digest(stored).equals(keptDigest)) {
-                return;
-              }
-              if (writer.targetWritesInBackground()) {
-                target.evictIfPresent(cacheName, key);
-              } else {
-                target.remove(cacheName, key);
-              }
-            });
+        .submitTask(() -> {
+          byte[] stored = keptDigest == null ? null : target.get(cacheName, key);
+          if (stored != null && RawValues.digest(stored).equals(keptDigest)) {
+            return;
+          }
+          if (writer.targetWritesInBackground()) {
+            target.evictIfPresent(cacheName, key);
+          } else {
+            target.remove(cacheName, key);
+          }
+        });
   }
 
   @Override

@@ -187,13 +187,12 @@ final class Application implements AutoCloseable {
     if (step.transaction() == Transaction.NONE) {
       step.calls().forEach(this::makeAndRecord);
     } else {
-      TRANSACTION.executeWithoutResult(
-          status -> {
-            step.calls().forEach(this::makeAndRecord);
-            if (step.transaction() == Transaction.ROLLS_BACK) {
-              status.setRollbackOnly();
-            }
-          });
+      TRANSACTION.executeWithoutResult(status -> {
+        step.calls().forEach(this::makeAndRecord);
+        if (step.transaction() == Transaction.ROLLS_BACK) {
+          status.setRollbackOnly();
+        }
+      });
     }
     for (String key : keys) {
       // Unlike a template, the cache waits for the eviction that a rollback has started.

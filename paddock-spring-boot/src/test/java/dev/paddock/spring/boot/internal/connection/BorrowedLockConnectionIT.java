@@ -209,9 +209,8 @@ final class BorrowedLockConnectionIT {
     return LeaseLock.newBuilder()
         .connectTimeout(LIMIT)
         .commandTimeout(LIMIT)
-        .store(
-            (env, options) ->
-                RedisLeaseStore.open(FactoryTransport.forLocks(factory, env, LIMIT), env, options))
+        .store((env, options) ->
+            RedisLeaseStore.open(FactoryTransport.forLocks(factory, env, LIMIT), env, options))
         .listener(listener)
         .build();
   }

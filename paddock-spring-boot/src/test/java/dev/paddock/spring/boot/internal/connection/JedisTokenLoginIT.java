@@ -149,11 +149,10 @@ final class JedisTokenLoginIT {
     connect(RedisProtocol.RESP3);
     List<WeakReference<Object>> ended =
         Stream.generate(this::subscribeAndDisconnect).limit(3).toList();
-    until(
-        () -> {
-          System.gc();
-          return ended.stream().allMatch(connection -> connection.refersTo(null));
-        });
+    until(() -> {
+      System.gc();
+      return ended.stream().allMatch(connection -> connection.refersTo(null));
+    });
 
     renew();
 

@@ -65,14 +65,13 @@ final class SentinelConnectionsIT {
         await()
             .atMost(LIMIT)
             .ignoreExceptionsInstanceOf(StoreException.class)
-            .untilAsserted(
-                () -> {
-                  String id = UUID.randomUUID().toString();
-                  cache.put(id, "v");
-                  assertThat(lock.tryAcquire("job-" + id, LeaseOptions.defaults())).isPresent();
-                  assertThat(next.console().command("EXISTS", "c:" + id)).isEqualTo(1L);
-                  assertThat((List<?>) next.console().command("KEYS", "*job-" + id)).isNotEmpty();
-                });
+            .untilAsserted(() -> {
+              String id = UUID.randomUUID().toString();
+              cache.put(id, "v");
+              assertThat(lock.tryAcquire("job-" + id, LeaseOptions.defaults())).isPresent();
+              assertThat(next.console().command("EXISTS", "c:" + id)).isEqualTo(1L);
+              assertThat((List<?>) next.console().command("KEYS", "*job-" + id)).isNotEmpty();
+            });
         assertThat(traced).contains("evalsha").doesNotContain("sentinel");
       }
     } finally {

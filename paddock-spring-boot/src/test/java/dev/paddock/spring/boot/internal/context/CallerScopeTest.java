@@ -80,12 +80,10 @@ final class CallerScopeTest {
     List<Throwable> reported = new ArrayList<>();
     CallerScope decorated = CallerScope.capture(task -> task, reported::add);
 
-    assertThatThrownBy(
-            () ->
-                decorated.resume(
-                    () -> {
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            decorated.resume(() -> {
+              throw failure;
+            }))
         .isSameAs(failure);
     assertThat(reported).isEmpty();
   }

@@ -182,10 +182,9 @@ final class ShardWorkersTest {
     assertThat(startedOnUpper).hasValue(THREADS_FOR_A_SHARD);
 
     recoverAndClose();
-    eventually(
-        () ->
-            shared.isTerminated()
-                && workers.pools().stream().allMatch(ThreadPoolExecutor::isTerminated));
+    eventually(() ->
+        shared.isTerminated()
+            && workers.pools().stream().allMatch(ThreadPoolExecutor::isTerminated));
     assertThat(startedOnUpper).hasValue(10);
   }
 

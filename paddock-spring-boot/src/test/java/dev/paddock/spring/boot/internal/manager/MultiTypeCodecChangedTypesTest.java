@@ -152,13 +152,12 @@ final class MultiTypeCodecChangedTypesTest {
     Stream<Object> zeros = Stream.of(new Approval(false), new Article(5L, new Author(0L)));
 
     assertThat(Stream.concat(nulls, zeros))
-        .allSatisfy(
-            value -> {
-              byte[] stored = instance(json, value.getClass()).encode(value);
-              assertThat(instance(json, value.getClass()).decode(stored))
-                  .usingRecursiveComparison()
-                  .isEqualTo(value);
-            });
+        .allSatisfy(value -> {
+          byte[] stored = instance(json, value.getClass()).encode(value);
+          assertThat(instance(json, value.getClass()).decode(stored))
+              .usingRecursiveComparison()
+              .isEqualTo(value);
+        });
   }
 
   @ParameterizedTest

@@ -43,73 +43,68 @@ class CacheTransactionTest {
 
   @Test
   void commit_revokesEachKeysLeaseOnce_beforeApplyingDeferredPuts() {
-    transactions.executeWithoutResult(
-        status -> {
-          put("a");
-          evict("b");
-          evict("b");
-          assertThat(getSynchronizations()).containsOnlyOnce(CacheTransaction.current());
-          assertThat(done).isEmpty();
-        });
+    transactions.executeWithoutResult(status -> {
+      put("a");
+      evict("b");
+      evict("b");
+      assertThat(getSynchronizations()).containsOnlyOnce(CacheTransaction.current());
+      assertThat(done).isEmpty();
+    });
 
     assertThat(done).containsExactly("revoke b", "put a");
   }
 
   @Test
   void innerTransaction_appliesOnlyItsOwnEvictionsAtCommit_andTheOuterOnesWait() {
-    transactions.executeWithoutResult(
-        outer -> {
-          evict("outer");
-          transactions.executeWithoutResult(inner -> evict("inner"));
-          transactions.executeWithoutResult(
-              inner -> {
-                evict("rolled back");
-                inner.setRollbackOnly();
-              });
-          assertThat(done).containsExactly("revoke inner");
-          evict("outer");
-        });
+    transactions.executeWithoutResult(outer -> {
+      evict("outer");
+      transactions.executeWithoutResult(inner -> evict("inner"));
+      transactions.executeWithoutResult(inner -> {
+        evict("rolled back");
+        inner.setRollbackOnly();
+      });
+      assertThat(done).containsExactly("revoke inner");
+      evict("outer");
+    });
 
     assertThat(done).containsExactly("revoke inner", "revoke outer");
   }
 
   @Test
   void changesAfterTheCommit_areApplied_withoutRevokingLeasesAgain() {
-    transactions.executeWithoutResult(
-        status -> {
-          evict("early");
-          registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public void afterCommit() {
-                  evict("late");
-                  put("late");
-                }
-              });
-        });
+    transactions.executeWithoutResult(status -> {
+      evict("early");
+      registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+              evict("late");
+              put("late");
+            }
+          });
+    });
 
     assertThat(done).containsExactly("revoke early", "put late");
   }
 
   @Test
   void transactionBegunInAfterCompletionOfARollback_appliesItsOwnPutButNotTheRolledBackOne() {
-    transactions.executeWithoutResult(
-        status -> {
-          put("rolled back");
-          registerSynchronization(
-              new TransactionSynchronization() {
-                @Override
-                public int getOrder() {
-                  return Ordered.HIGHEST_PRECEDENCE;
-                }
+    transactions.executeWithoutResult(status -> {
+      put("rolled back");
+      registerSynchronization(
+          new TransactionSynchronization() {
+            @Override
+            public int getOrder() {
+              return Ordered.HIGHEST_PRECEDENCE;
+            }
 
-                @Override
-                public void afterCompletion(int outcome) {
-                  transactions.executeWithoutResult(next -> put("next"));
-                }
-              });
-          status.setRollbackOnly();
-        });
+            @Override
+            public void afterCompletion(int outcome) {
+              transactions.executeWithoutResult(next -> put("next"));
+            }
+          });
+      status.setRollbackOnly();
+    });
 
     assertThat(done).containsExactly("put next");
   }

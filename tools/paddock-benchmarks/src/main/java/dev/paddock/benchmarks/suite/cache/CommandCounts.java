@@ -34,12 +34,11 @@ public final class CommandCounts {
             Paddock.newBuilder()
                 .store(LettuceRedis.connect(testbed.server().uri()))
                 .connectTimeout(Duration.ofMinutes(1))
-                .listener(
-                    event -> {
-                      if (event instanceof CacheEvent.FillEnded) {
-                        fills.release();
-                      }
-                    })
+                .listener(event -> {
+                  if (event instanceof CacheEvent.FillEnded) {
+                    fills.release();
+                  }
+                })
                 .build();
         CommandCounter counter = CommandCounter.on(testbed.server())) {
       Cache<Integer, byte[]> cache =

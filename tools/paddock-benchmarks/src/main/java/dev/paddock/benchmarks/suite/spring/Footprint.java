@@ -45,15 +45,14 @@ public final class Footprint {
       Map<FootprintMetric, Double> paddock = run(testbed, Variant.PADDOCK);
       Map<FootprintMetric, Double> plain = run(testbed, Variant.PLAIN);
       Map<FootprintMetric, Double> withMore = run(testbed, Variant.LOCK_AND_NEAR_CACHE);
-      plain.forEach(
-          (metric, baseline) -> {
-            samples
-                .computeIfAbsent(metric.row(), row -> new Pairs())
-                .add(requireNonNull(paddock.get(metric)), baseline);
-            samples
-                .computeIfAbsent(metric.rowWithLockAndNearCache(), row -> new Pairs())
-                .add(requireNonNull(withMore.get(metric)), baseline);
-          });
+      plain.forEach((metric, baseline) -> {
+        samples
+            .computeIfAbsent(metric.row(), row -> new Pairs())
+            .add(requireNonNull(paddock.get(metric)), baseline);
+        samples
+            .computeIfAbsent(metric.rowWithLockAndNearCache(), row -> new Pairs())
+            .add(requireNonNull(withMore.get(metric)), baseline);
+      });
     }
     // A ratio would mostly show how small this application is.
     List<ResultLine> lines = new ArrayList<>();

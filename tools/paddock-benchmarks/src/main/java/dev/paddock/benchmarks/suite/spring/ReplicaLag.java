@@ -56,13 +56,11 @@ final class ReplicaLag {
       List<Supplier<ResultLine>> lines = new ArrayList<>();
       for (LaggingKey key : LaggingKey.values()) {
         IntSupplier baseline = run.scheduleCalls(key, plain, "plain");
-        readers.forEach(
-            (setting, reader) -> {
-              IntSupplier stale = run.scheduleCalls(key, reader, setting.name());
-              lines.add(
-                  () ->
-                      Rows.staleKeys(key, setting).ofCounts(stale.getAsInt(), baseline.getAsInt()));
-            });
+        readers.forEach((setting, reader) -> {
+          IntSupplier stale = run.scheduleCalls(key, reader, setting.name());
+          lines.add(
+              () -> Rows.staleKeys(key, setting).ofCounts(stale.getAsInt(), baseline.getAsInt()));
+        });
       }
       run.timeline.play();
       return lines.stream().map(Supplier::get).toList();

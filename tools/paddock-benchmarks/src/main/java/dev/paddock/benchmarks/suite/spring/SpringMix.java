@@ -135,11 +135,10 @@ public final class SpringMix {
     for (int first = 0; first < Mix.KEYS; first += KEYS_PER_COMMAND) {
       List<Object> command = new ArrayList<>(List.of("MSET"));
       IntStream.range(first, first + KEYS_PER_COMMAND)
-          .forEach(
-              key -> {
-                command.add(AnnotatedReader.KEY_PREFIX + Mix.PREFIX + key);
-                command.add(RedisSerializer.java().serialize(Mix.value(key)));
-              });
+          .forEach(key -> {
+            command.add(AnnotatedReader.KEY_PREFIX + Mix.PREFIX + key);
+            command.add(RedisSerializer.java().serialize(Mix.value(key)));
+          });
       redis.command(command.toArray());
     }
   }

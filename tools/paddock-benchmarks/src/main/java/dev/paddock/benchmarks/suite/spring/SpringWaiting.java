@@ -152,21 +152,20 @@ public final class SpringWaiting {
     CyclicBarrier start = new CyclicBarrier(threads);
     List<Callable<Long>> callers =
         IntStream.range(0, threads)
-            .<Callable<Long>>mapToObj(
-                thread ->
-                    () -> {
-                      start.await();
-                      long begin = System.nanoTime();
-                      do {
-                        try {
-                          request.run(thread);
-                          served.increment();
-                        } catch (RuntimeException e) {
-                          errors.increment();
-                        }
-                      } while (System.nanoTime() - begin < MILLISECONDS.toNanos(millis));
-                      return System.nanoTime() - begin;
-                    })
+            .<Callable<Long>>mapToObj(thread ->
+                () -> {
+                  start.await();
+                  long begin = System.nanoTime();
+                  do {
+                    try {
+                      request.run(thread);
+                      served.increment();
+                    } catch (RuntimeException e) {
+                      errors.increment();
+                    }
+                  } while (System.nanoTime() - begin < MILLISECONDS.toNanos(millis));
+                  return System.nanoTime() - begin;
+                })
             .toList();
     ExecutorService pool = Executors.newFixedThreadPool(threads);
     try {

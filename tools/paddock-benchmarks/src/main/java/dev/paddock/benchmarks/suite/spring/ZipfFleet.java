@@ -83,14 +83,13 @@ final class ZipfFleet implements AutoCloseable {
   }
 
   void startCall(int instance, int key, boolean secondMethod) {
-    threads.execute(
-        () -> {
-          try {
-            read(instances.get(instance), key, secondMethod);
-          } catch (RuntimeException e) {
-            failure.compareAndSet(null, e);
-          }
-        });
+    threads.execute(() -> {
+      try {
+        read(instances.get(instance), key, secondMethod);
+      } catch (RuntimeException e) {
+        failure.compareAndSet(null, e);
+      }
+    });
   }
 
   private void read(AnnotatedReader instance, int key, boolean secondMethod) {
