@@ -21,23 +21,18 @@ build_deployed() {
     -Dpaddock.version="$version" -Dpaddock.artifact="$3" "${@:4}"
 }
 
-# run_deployed JAVA_VERSION JVM_OPTION...
+# run_deployed JVM_OPTION...
 run_deployed() {
-  local jdk
-  if ! jdk=$(find_jdk "$1"); then
-    echo "== Skipped: no JDK $1 found; set PADDOCK_JDK$1"
-    return
-  fi
-  echo "== An executable jar with $packaged, JDK $1 ${*:2}"
+  echo "== An executable jar with $packaged $*"
   "$java" "${short_jvm[@]}" -cp "$deployed/target/classes:$(<"$deployed/target/class-path")" deployed.driver.DriverKt \
-    "$deployed/target" "$redis_port" "$jdk/bin/java" "${short_jvm[@]}" -Xmx256m "${@:2}" ||
+    "$deployed/target" "$redis_port" "$java" "${short_jvm[@]}" -Xmx256m "$@" ||
     fail "the application is worse off with Paddock"
 }
 
 # On Spring Boot 3.5, blocking methods do not open the reactive connection, so Paddock's come first.
 check_deployed() {
   package_deployed "$(printf '%s\n' "${boot_versions[@]}" | grep '^3\.5\.')" paddock-spring-boot-adopt
-  run_deployed 25
+  run_deployed
 }
 
 # Starts three primaries, and sets cluster_ports. They serve once their gossip has settled.
@@ -75,11 +70,11 @@ check_image() {
 # Follows check_deployed.
 check_all_deployed() {
   local virtual=(-Dspring.threads.virtual.enabled=true -Dreactor.schedulers.defaultBoundedElasticOnVirtualThreads=true)
-  run_deployed 21 "${virtual[@]}"
+  run_deployed "${virtual[@]}"
   package_deployed "$newest_boot" paddock-spring-boot-adopt
-  run_deployed 21
-  run_deployed 25 "${virtual[@]}"
+  run_deployed
+  run_deployed "${virtual[@]}"
   package_deployed "$newest_boot" paddock-spring-boot-starter
-  run_deployed 21
-  run_deployed 25 "${virtual[@]}"
+  run_deployed
+  run_deployed "${virtual[@]}"
 }

@@ -3,14 +3,11 @@
 #
 # Installs the programs that the tests need, and exports their paths. .ci/run sources this file.
 # shellcheck shell=bash disable=SC2154
-source build/project.sh
 
 missing=()
 need() { # command, package that brings it
   command -v "$1" >/dev/null || missing+=("$2")
 }
-need javac default-jdk-headless
-need mvn maven
 need redis-server redis-server
 need redis-sentinel redis-sentinel
 need mariadbd mariadb-server
@@ -19,7 +16,6 @@ need nutcracker nutcracker
 need pg_createcluster postgresql
 need etcd etcd-server
 need chromium chromium
-need npm npm
 need ip iproute2
 need nft nftables
 need shellcheck shellcheck
@@ -72,18 +68,7 @@ if [ -z "${PADDOCK_PROMTOOL:-}" ] && ! command -v promtool >/dev/null; then
   fi
 fi
 
-# Debian 12 has only JDK 17.
-need_jdk() { # feature version
-  local folder=$PADDOCK_SERVERS/jdk-$1
-  if ! find_jdk "$1" >/dev/null && command -v micromamba >/dev/null; then
-    [ -d "$folder/lib/jvm" ] || micromamba create -q -y -p "$folder" -c conda-forge "openjdk=$1"
-    export "PADDOCK_JDK$1=$folder/lib/jvm"
-  fi
-}
-need_jdk 25
-
 if [ "$full" = true ]; then
-  need_jdk 21
   # Debian's Gradle is too old to import a BOM.
   if [ -z "${PADDOCK_GRADLE:-}" ] && command -v micromamba >/dev/null; then
     export PADDOCK_GRADLE=$PADDOCK_SERVERS/conda-gradle/bin/gradle

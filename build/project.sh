@@ -28,15 +28,6 @@ published_modules() {
     "$1/paddock-bom/pom.xml"
 }
 
-# Prints the home of a JDK with the feature version $1, or fails if there is none.
-find_jdk() {
-  local variable=PADDOCK_JDK$1 jdk
-  for jdk in "${!variable:-}" /usr/lib/jvm/*"$1"* /Library/Java/JavaVirtualMachines/*"$1"*/Contents/Home; do
-    ! grep -qs "^JAVA_VERSION=\"$1" "$jdk/release" || { echo "$jdk" && return; }
-  done
-  return 1
-}
-
 # Installs the npm packages of the folder $1, unless they are up to date. Each install needs the
 # registry, because the lock files have no download addresses.
 install_npm_packages() {

@@ -22,7 +22,7 @@ late_modules+=,tests/paddock-tutorial,tools/paddock-soak,examples/trending-posts
 full_only_module=tools/paddock-benchmarks
 # Kotlin has no linter here, and is compiled again in every run, so only its tests build it.
 kotlin_module=tests/paddock-kotlin
-full_steps=(lint tests soak lab boot frameworks jitpack lettuce jdk25)
+full_steps=(lint tests soak lab boot frameworks jitpack lettuce)
 unchecked=(-Dchecks=off -Dspotless.check.skip -Denforcer.skip)
 # Compiles the tests, but skips what Maven would do again in the run that executes them.
 without_tests=(-DskipTests -DskipITs -Dshade.skip -Dassembly.skipAssembly)
@@ -154,28 +154,15 @@ tested_modules() {
   esac
 }
 
-check_format() { # MAVEN_OPTION...
-  logged mvn -B -ntp -T 2 -pl "$(tested_modules | xargs | tr ' ' ,)" -Denforcer.skip -Dformat.phase=validate "$@" validate |
+check_format() {
+  logged mvn -B -ntp -T 2 -pl "$(tested_modules | xargs | tr ' ' ,)" -Denforcer.skip -Dformat.phase=validate validate |
     show_progress
-}
-
-# Prints a pattern for the names of the Java files that differ from the last release, or fails if git
-# cannot tell.
-changed_java_files() {
-  { git diff --name-only "$released_commit" -- '*.java' && git ls-files --others --exclude-standard '*.java'; } 2>/dev/null |
-    sed 's:.*/::' | sort -u | paste -sd '|' -
 }
 
 # The later steps of a run reuse the classes that this compiles.
 run_lint() {
-  local each changed format=() options=(-Dspotless.check.skip "${without_tests[@]}")
-  # The release has passed these checks. Error Prone still reads the whole of each library, because
-  # a change can cause a nullness error in another file.
-  if [ "$tier" != full ] && changed=$(changed_java_files); then
-    format=("-DspotlessFiles=.*/($changed)")
-    options+=("-Derrorprone.unchanged=.*/(src/test|tools/paddock-[a-z]+/src/main)/java/.*/(?!($changed)\$)[^/]+")
-  fi
-  step "Format" check_format ${format[@]+"${format[@]}"}
+  local each options=(-Dspotless.check.skip "${without_tests[@]}")
+  step "Format" check_format
   all_steps_passed
   # The linters run inside javac, and Maven would reuse classes that were compiled without them.
   for each in $(tested_modules); do
@@ -211,6 +198,11 @@ check_lab_page() {
     return
   fi
   step "The lab's JavaScript" logged test_lab_page
+}
+
+# Unlike the other tiers, this runs the optimizing compiler, whose reorderings can expose races.
+check_everything() {
+  step "Every test but the soak" verify "${unchecked[@]}" -DexcludedGroups=soak -Dpaddock.clientVersions -Dtest.jit.args=
 }
 
 # The soak runs alone, because it starts JVMs on default timeouts and measures recovery in real time.
@@ -249,15 +241,6 @@ check_other_lettuces() {
     module=paddock-redis-lettuce step "Lettuce $lettuce" in_copy verify \
       -Dlettuce.version="$lettuce" -Dchecks=off -DexcludedGroups=full
   done
-}
-
-check_jdk25() {
-  local jdk25
-  if ! jdk25=$(find_jdk 25); then
-    record_skip "JDK 25" "none found; set PADDOCK_JDK25"
-    return
-  fi
-  JAVA_HOME=$jdk25 step "Build, Javadoc and tests on JDK 25" in_copy verify -Papi-docs -DexcludedGroups=any-jdk
 }
 
 verify_named_test() {
@@ -316,14 +299,13 @@ run_full() {
   for each in ${only:-${full_steps[*]}}; do
     case $each in
       lint) ;; # It has run already, as before the other tiers.
-      tests) step "Every test but the soak" verify "${unchecked[@]}" -DexcludedGroups=soak -Dpaddock.clientVersions ;;
+      tests) check_everything ;;
       soak) check_soak ;;
       lab) check_lab_page ;;
       boot) check_boot_versions ;;
       frameworks) check_frameworks ;;
       jitpack) check_jitpack ;;
       lettuce) check_other_lettuces ;;
-      jdk25) check_jdk25 ;;
     esac
   done
   [ -f "$step_log" ] || refuse "the step $only did not run: a program is missing, or another option excludes it"
@@ -384,8 +366,6 @@ if [ -n "$name" ]; then
 fi
 [ "$tier" != lint ] || [ "$lint" = true ] || refuse "choose one of --lint and --no-lint"
 [ "$tier" != quick ] || [ -n "$module" ] || lint=false
-[ -z "${PADDOCK_JDK25:-}" ] || grep -qs '^JAVA_VERSION="25' "$PADDOCK_JDK25/release" ||
-  refuse "PADDOCK_JDK25 is $PADDOCK_JDK25, which is not a JDK 25"
 
 # Maven's own JIT compiler would compete with the tests for CPU.
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVEN_OPTS:-}"

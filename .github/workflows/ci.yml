@@ -39,9 +39,9 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: ${{ matrix.step == 'full' && 300 || 60 }}
     container:
-      # Debian 12 with git and Node.js. The steps add the JDKs and micromamba, and .ci/run
-      # installs the rest.
-      image: node:20-bookworm
+      # Debian 12 with git and Node.js. The steps add the JDK, Maven and micromamba, and
+      # .ci/run installs the rest.
+      image: node:26-bookworm
       options: --init --shm-size=1g
     env:
       LANG: C.UTF-8
@@ -67,21 +67,16 @@ jobs:
           path: ~/.cache/paddock-test-servers
           key: servers-${{ matrix.step == 'full' && 'full' || 'gate' }}-${{ hashFiles('.ci/programs.sh', '.ci/other-servers') }}
       - uses: actions/setup-java@v6
-        id: jdk25
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-java@v6
-        with:
-          distribution: temurin
-          java-version: 17
+      - name: Put the wrapper's Maven on the PATH
+        run: ./mvnw -B --version | sed -n 's|^Maven home. \(.*\)|\1/bin|p' >> "$GITHUB_PATH"
       # .ci/run needs micromamba to install MySQL, Valkey 9 and Gradle.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
       - run: .ci/run ${{ matrix.step == 'full' && '--full' || format('--only {0}', matrix.step) }}
-        env:
-          PADDOCK_JDK25: ${{ steps.jdk25.outputs.path }}
       - if: env.COVERAGE == 'true'
         run: build/coverage.sh
       - if: failure() || env.COVERAGE == 'true'

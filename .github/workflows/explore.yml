@@ -17,8 +17,10 @@ jobs:
       - uses: actions/setup-java@v6
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - name: Put the wrapper's Maven on the PATH
+        run: ./mvnw -B --version | sed -n 's|^Maven home. \(.*\)|\1/bin|p' >> "$GITHUB_PATH"
       - run: ./paddock explore --minutes 60
       - if: failure()
         uses: actions/upload-artifact@v7

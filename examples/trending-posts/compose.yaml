@@ -3,7 +3,7 @@
 # then here: docker compose up, and http://127.0.0.1:8080/
 services:
   postgres:
-    image: postgres:17
+    image: postgres:18
     environment:
       POSTGRES_HOST_AUTH_METHOD: trust
     volumes:
@@ -18,7 +18,7 @@ services:
     image: redis:7
 
   application:
-    image: eclipse-temurin:21-jre
+    image: eclipse-temurin:25-jre
     command: java -Xmx256m -jar /trending-posts.jar
     environment:
       SPRING_PROFILES_ACTIVE: early-refresh

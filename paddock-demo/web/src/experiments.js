@@ -85,7 +85,7 @@ export function effective(settings) {
   return s;
 }
 
-/** @type {Record<keyof CHOICES, Record<string, string>>} */
+/** @type {Record<keyof typeof CHOICES, Record<string, string>>} */
 const labels = CHOICES;
 
 /**

@@ -26,7 +26,7 @@ export class SettingsForm {
   constructor(side, onChange, onRun) {
     /** @type {Record<string, HTMLInputElement | HTMLSelectElement>} */
     this.controls = {};
-    /** @param {keyof LABELS} name */
+    /** @param {keyof typeof LABELS} name */
     const select = (name) => {
       const control = h('select', { id: `${name}-${side}`, onchange: () => onChange(name, control.value) });
       for (const [value, label] of Object.entries(CHOICES[name])) control.append(h('option', { value }, label));

@@ -30,7 +30,7 @@ function key(name, label) {
 }
 
 /** @param {string} name of a bar or a sign */
-const labelOf = (name) => BARS[/** @type {keyof BARS} */ (name)] ?? SIGNS[/** @type {keyof SIGNS} */ (name)].label;
+const labelOf = (name) => BARS[/** @type {keyof typeof BARS} */ (name)] ?? SIGNS[/** @type {keyof typeof SIGNS} */ (name)].label;
 
 /** @type {(name: string, title: string, keys: Node[], plot: Node) => HTMLElement} */
 const chart = (name, title, keys, plot) => h('div', { class: `chart ${name}-chart` }, h('h3', {}, title), h('p', { class: 'keys' }, ...keys), plot);

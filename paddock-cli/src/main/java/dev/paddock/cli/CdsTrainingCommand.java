@@ -37,7 +37,7 @@ final class CdsTrainingCommand implements Callable<Integer> {
             PaddockCommand.commandLine()
                 .setOut(new PrintWriter(Writer.nullWriter()))
                 .setErr(new PrintWriter(Writer.nullWriter()));
-        int unused = command.execute(args);
+        var _ = command.execute(args);
       }
     }
     return 0;

@@ -26,7 +26,7 @@ final class GateTest {
     Files.copy(Path.of("../.ci/run"), home.resolve(".ci/run"));
     Files.createFile(home.resolve(".ci/programs.sh"));
     for (String step :
-        List.of("paddock", ".ci/lint-scripts", ".ci/compatibility", ".ci/jdk25", ".ci/consumer")) {
+        List.of("paddock", ".ci/lint-scripts", ".ci/compatibility", ".ci/consumer")) {
       program(step, "");
     }
   }
@@ -53,19 +53,19 @@ final class GateTest {
 
     assertThat(run(1))
         .containsOnlyOnce("ran ./paddock test\n")
-        .contains("ran .ci/jdk25", "ran ./paddock test --ci", "ran .ci/consumer")
+        .contains("ran .ci/lint-scripts", "ran ./paddock test --ci", "ran .ci/consumer")
         .endsWith("  .ci/run --only quick\n    ./paddock test BadIT\n");
   }
 
   @Test
   void failedBackgroundStep_failsTheRun_andShowsItsOutput() throws Exception {
     program(".ci/linkage", "");
-    program(".ci/jdk25", "echo does not compile >&2; exit 1");
+    program(".ci/lint-scripts", "echo unused variable >&2; exit 1");
 
     assertThat(run(1))
-        .containsOnlyOnce("ran .ci/jdk25")
-        .contains("does not compile", "passed  scripts", "passed  consumer")
-        .endsWith("class:\n  .ci/run --only jdk25\n");
+        .containsOnlyOnce("ran .ci/lint-scripts")
+        .contains("unused variable", "passed  linkage", "passed  consumer")
+        .endsWith("class:\n  .ci/run --only scripts\n");
   }
 
   @Test
@@ -77,7 +77,7 @@ final class GateTest {
   void jobsOption_listsEveryStep_andTheLastPartOfCiTakesAllOtherModules() throws Exception {
     List<String> jobs = run(0, "--jobs").lines().toList();
     assertThat(jobs)
-        .startsWith("lint", "scripts", "compatibility", "linkage", "jdk25", "quick")
+        .startsWith("lint", "scripts", "compatibility", "linkage", "quick")
         .endsWith("ci-others", "consumer");
 
     StringBuilder others = new StringBuilder("ran ./paddock test --ci --no-lint");
@@ -98,7 +98,7 @@ final class GateTest {
   @Test
   void onlyOption_runsOneStep_andRejectsAnUnknownStep() throws Exception {
     assertThat(run(0, "--only", "consumer")).containsOnlyOnce("ran ").contains(".ci/consumer");
-    assertThat(run(0, "--only", "jdk25")).containsOnlyOnce("ran ").contains(".ci/jdk25");
+    assertThat(run(0, "--only", "scripts")).containsOnlyOnce("ran ").contains(".ci/lint-scripts");
     assertThat(run(2, "--only", "consume")).contains("Steps: lint").doesNotContain("ran ");
   }
 }

@@ -37,7 +37,7 @@ final class LauncherTest {
         esac
       done
       if [ "$1" = -version ]; then
-        echo 'openjdk version "17.0.15" 2025-04-15' >&2
+        echo 'openjdk version "25.0.3" 2026-04-21' >&2
       else
         echo "LC_ALL=$LC_ALL"
         printf '%s\\n' "$@"

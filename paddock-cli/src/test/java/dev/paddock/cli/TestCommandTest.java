@@ -256,28 +256,6 @@ final class TestCommandTest {
     assertThat(modulesInLanes("ci")).contains("paddock-core", "paddock-cli");
   }
 
-  @Test
-  void lint_skipsOnlyUnchangedTestsAndTools_exceptInTheFullTierOrWithoutHistory() throws Exception {
-    program("git", "#!/bin/sh\n[ $1 = diff ] && echo a/Changed.java || echo b/New.java");
-    run(0, "--lint");
-    String skipped = mavenCalls("lint").get(1).replaceAll(".*errorprone.unchanged=(\\S+).*", "$1");
-
-    assertThat(List.of("/a/src/test/java/p/Old.java", "/tools/paddock-a/src/main/java/p/Old.java"))
-        .allMatch(file -> file.matches(skipped));
-    assertThat(
-            List.of(
-                "/a/src/test/java/p/Changed.java",
-                "/a/src/test/java/p/New.java",
-                "/tools/paddock/paddock-core/src/main/java/p/Old.java"))
-        .noneMatch(file -> file.matches(skipped));
-
-    run(0, "--full", "--only", "lint");
-    program("git", "#!/bin/sh\n[ $1 != diff ]");
-    run(0, "--lint");
-    assertThat(mavenCalls("full") + " " + mavenCalls("lint"))
-        .doesNotContain("unchanged", "spotlessFiles");
-  }
-
   @ParameterizedTest
   @CsvSource({"lint, 0", "ci, 1", "full, 1"})
   void lint_isSkippedByTheQuickTier_andRunsOnceInSlowerTiers(String tier, int exitCode)
@@ -292,7 +270,6 @@ final class TestCommandTest {
     run(exitCode, "--" + tier);
     assertThat(mavenCalls(tier))
         .filteredOn(call -> call.endsWith(" verify") && !call.contains("-Dchecks=off"))
-        .filteredOn(call -> !call.contains("-Papi-docs")) // Leave out the build on JDK 25.
         .singleElement()
         .asString()
         .contains("-pl !tests/paddock-kotlin ")

@@ -6,8 +6,7 @@
  *       times out commands.
  *   <li>{@code EventDispatcher} notifies listeners, and {@code Checks} checks the ranges of
  *       options.
- *   <li>{@code SystemEnvironment} supplies real clocks and threads. Without virtual threads, its
- *       executor is a {@code WorkerPool}.
+ *   <li>{@code SystemEnvironment} supplies real clocks and threads.
  * </ul>
  *
  * <p>The packages below this one are layers, in the order that ARCHITECTURE.md gives.

@@ -63,11 +63,11 @@ final class SystemEnvironmentTest {
   }
 
   @Test
-  void executor_usesVirtualThreadsOnlyWhereMonitorsDoNotPinThem() {
+  void executor_usesVirtualThreads() {
     SystemEnvironment environment = SystemEnvironment.create();
     try {
-      assertThat(supplyAsync(Thread::currentThread, environment.executor()).join().toString())
-          .contains(Runtime.version().feature() >= 24 ? "VirtualThread" : "paddock-worker");
+      assertThat(supplyAsync(Thread::currentThread, environment.executor()).join().isVirtual())
+          .isTrue();
     } finally {
       environment.close();
     }

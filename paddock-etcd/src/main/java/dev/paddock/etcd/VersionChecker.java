@@ -52,7 +52,7 @@ final class VersionChecker {
   CompletableFuture<Boolean> warnIfUnsafe() {
     int preferred = clients.preferredIndex();
     for (int i = 1; i < clients.size(); i++) {
-      var unused = warnIfUnsafe(preferred + i);
+      var _ = warnIfUnsafe(preferred + i);
     }
     return warnIfUnsafe(preferred);
   }

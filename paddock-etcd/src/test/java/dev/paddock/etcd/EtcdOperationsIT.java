@@ -158,7 +158,7 @@ final class EtcdOperationsIT {
           .pollInterval(Duration.ofMillis(10))
           .ignoreException(SocketTimeoutException.class)
           .until(() -> {
-            var unused =
+            var _ =
                 commands.send(
                     "INSPECT", "job", each -> each.getKVClient().get(LeaseRecord.key("job")));
             time.advance(Duration.ofSeconds(1));

@@ -69,7 +69,7 @@ final class LateGrantTest {
 
   @Test
   void lateGrants_areRevokedWithOneRequestEach() {
-    var unused = acquireUntilItTimesOut();
+    var _ = acquireUntilItTimesOut();
 
     var granted = io.etcd.jetcd.api.LeaseGrantResponse.newBuilder().setID(7).setTTL(30).build();
     grants.forEach(reply -> reply.complete(new LeaseGrantResponse(granted)));

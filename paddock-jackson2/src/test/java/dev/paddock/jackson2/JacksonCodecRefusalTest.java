@@ -276,7 +276,7 @@ final class JacksonCodecRefusalTest {
       CodecException e =
           catchThrowableOfType(CodecException.class, () -> codec.decode(json(payload)));
 
-      if (codec == strict) {
+      if (codec.equals(strict)) {
         assertThat(e).as(payload).isNotNull();
       }
       if (e != null) {

@@ -72,20 +72,15 @@ final class JacksonCodecSerializersTest {
   }
 
   private static Object formOf(Object value) {
-    if (value instanceof Long id) {
-      return id < 1L << 53 ? id : id.toString();
-    } else if (value instanceof BigDecimal price) {
-      return price.setScale(2, RoundingMode.HALF_UP).toString();
-    } else if (value instanceof Integer cents) {
-      return BigDecimal.valueOf(cents, 2).stripTrailingZeros().toPlainString();
-    } else if (value instanceof Boolean flag) {
-      return flag ? 1 : 0;
-    } else if (value instanceof Level level) {
-      return level == Level.LOW ? 1 : 2;
-    } else if (value instanceof List<?> ids) {
-      return ids.stream().map(Object::toString).toList();
-    }
-    return "";
+    return switch (value) {
+      case Long id -> id < 1L << 53 ? id : id.toString();
+      case BigDecimal price -> price.setScale(2, RoundingMode.HALF_UP).toString();
+      case Integer cents -> BigDecimal.valueOf(cents, 2).stripTrailingZeros().toPlainString();
+      case Boolean flag -> flag ? 1 : 0;
+      case Level level -> level == Level.LOW ? 1 : 2;
+      case List<?> ids -> ids.stream().map(Object::toString).toList();
+      default -> "";
+    };
   }
 
   @JsonFormat(shape = JsonFormat.Shape.NUMBER)

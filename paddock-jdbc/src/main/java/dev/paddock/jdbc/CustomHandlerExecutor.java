@@ -63,7 +63,7 @@ final class CustomHandlerExecutor {
           : CompletableFuture.failedFuture(
               new RejectedExecutionException("too many calls are waiting for the customHandler"));
     }
-    var unused =
+    var _ =
         call.done.whenComplete((result, error) -> {
           limit.cancel();
           removeFromQueue(call);
@@ -135,7 +135,7 @@ final class CustomHandlerExecutor {
 
   private void run(Call call) {
     // This also runs on a timeout, so a hung handler stops counting toward MAX_RUNNING_CALLS.
-    var unused =
+    var _ =
         call.done.whenComplete((result, error) -> {
           freeSlot(call);
           startWaitingCalls();

@@ -176,7 +176,6 @@ public final class OutboxTransaction {
   }
 
   /** Sends batch by batch, and leaves the rest to the relay once a whole batch has failed. */
-  @SuppressWarnings("deprecation") // Thread.threadId() needs Java 19.
   private CompletableFuture<Boolean> deliver() {
     List<OutboxRow> rows = new ArrayList<>(insertedRows);
     // Also send rows that the caller forgot to flush. They are not in the table, so no relay can
@@ -185,7 +184,7 @@ public final class OutboxTransaction {
     boolean complete = !exceededRowLimit;
     reset();
     rows.replaceAll(relay.delivery::withReplacementPayload);
-    return deliver(rows, Thread.currentThread().getId())
+    return deliver(rows, Thread.currentThread().threadId())
         .thenApply(confirmed -> complete && confirmed == rows.size());
   }
 

@@ -305,7 +305,7 @@ final class PaddockMetricsTest {
       var posts = fleet.paddock().cache("posts", Codecs.string()).build();
       fleet.redis().setInterceptor(request -> RequestFate.LOST_REQUEST);
 
-      var unused = Stream.of("a", "b", "c", "d").map(posts::lookupAsync).toList();
+      var _ = Stream.of("a", "b", "c", "d").map(posts::lookupAsync).toList();
       fleet.environment().advance(Duration.ofSeconds(5));
 
       assertThat(open.value()).isEqualTo(1);

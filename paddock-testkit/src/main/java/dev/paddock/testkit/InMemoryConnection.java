@@ -284,7 +284,7 @@ final class InMemoryConnection implements RedisTransport {
         }
         all.add(bytes);
       }
-      return all;
+      return List.copyOf(all);
     }
     if (reply instanceof byte[] bytes) {
       return List.of(bytes);

@@ -90,7 +90,7 @@ final class MinimumHoldTest {
                 starts.add(millis());
                 env.schedule(
                     () -> {
-                      var unused = lease.orElseThrow().releaseAsync();
+                      var _ = lease.orElseThrow().releaseAsync();
                     },
                     20_000_000);
               });

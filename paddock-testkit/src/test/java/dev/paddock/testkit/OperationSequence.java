@@ -62,7 +62,7 @@ final class OperationSequence {
   private record Lease(StoreKey key, String owner, long modelEpoch, long realEpoch, long seq) {}
 
   private long epochOn(FillStore store, Lease lease) {
-    return store == onModel ? lease.modelEpoch : lease.realEpoch;
+    return store.equals(onModel) ? lease.modelEpoch : lease.realEpoch;
   }
 
   OperationSequence(long seed, RedisServerHarness real) {
@@ -150,7 +150,7 @@ final class OperationSequence {
         both(
             "acquire " + key + " " + owner.charAt(0) + " " + lease + " " + mode + " " + degraded,
             store -> {
-              boolean first = store == onModel;
+              boolean first = store.equals(onModel);
               ReadReply read = first ? model.await(store.read(key)) : real.await(store.read(key));
               StoredEntry seen =
                   read instanceof ReadReply.Found found

@@ -470,7 +470,7 @@ final class RedlockRulesTest {
     cut(0, 1, 2);
     int times = 8;
     for (int i = 0; i < times; i++) {
-      CompletionStage<Boolean> unused = store.release(NAME, owner);
+      var _ = store.release(NAME, owner);
       env.advance(TIMEOUT.multipliedBy(2));
     }
     seen.clear();

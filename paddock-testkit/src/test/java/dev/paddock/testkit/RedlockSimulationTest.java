@@ -206,7 +206,7 @@ final class RedlockSimulationTest {
         later(
             () -> {
               held.remove(lease);
-              CompletionStage<?> unused = lease.releaseAsync();
+              var _ = lease.releaseAsync();
             },
             1_500);
       }

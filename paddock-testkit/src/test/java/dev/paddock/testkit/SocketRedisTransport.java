@@ -99,11 +99,7 @@ final class SocketRedisTransport implements RedisTransport {
     if (reply instanceof byte[] bytes) {
       return List.of(bytes);
     }
-    List<byte[]> all = new ArrayList<>();
-    for (Object item : (List<?>) requireNonNull(reply, "reply")) {
-      all.add((byte[]) item);
-    }
-    return all;
+    return ((List<?>) requireNonNull(reply, "reply")).stream().map(byte[].class::cast).toList();
   }
 
   private <T extends @Nullable Object> CompletionStage<T> send(

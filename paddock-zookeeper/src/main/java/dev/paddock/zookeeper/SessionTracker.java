@@ -112,7 +112,7 @@ final class SessionTracker {
     long nextNanos = DISCONNECTED_POLL_NANOS;
     if (session != null) {
       nextNanos = session.sessionTimeout().toNanos() / HEARTBEATS_PER_TIMEOUT;
-      var unused = session.read("PING", heartbeatPath);
+      var _ = session.read("PING", heartbeatPath);
     }
     lock.lock();
     try {

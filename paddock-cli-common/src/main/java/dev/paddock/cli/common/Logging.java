@@ -19,7 +19,7 @@ public final class Logging {
   /** Configures this JVM. Call it first in {@code main}, before Netty loads. */
   public static void configure() {
     if (System.getProperty(NETTY_NO_UNSAFE_PROPERTY) == null) {
-      // Disable Netty's use of Unsafe, because Java 24 and later warn about it.
+      // Disable Netty's use of Unsafe, because Java warns about it.
       System.setProperty(NETTY_NO_UNSAFE_PROPERTY, "true");
     }
     // Hide the messages that the library logs through its ProblemTracker class. The commands report

@@ -97,7 +97,7 @@ final class CacheInspector implements AutoCloseable {
 
   /** Throws if Redis does not respond. Uses a read, so it needs no extra ACL permission. */
   void checkReachable(byte[] namespace) throws InterruptedException {
-    ReadReply unused = await("GET", store.read(BarrierRequest.keyOf(namespace, null)));
+    var _ = await("GET", store.read(BarrierRequest.keyOf(namespace, null)));
   }
 
   ValueView inspect(byte[] namespace, StoreKey key) throws InterruptedException {

@@ -174,7 +174,7 @@ final class CacheWatchCommand implements Callable<Integer> {
 
   private static void offer(BlockingQueue<Event> events, String what, String key, String text) {
     // Drop events when the queue is full: nobody could read that many anyway.
-    boolean unused = events.offer(new Event(Instant.now().toString(), what, key, text));
+    var _ = events.offer(new Event(Instant.now().toString(), what, key, text));
   }
 
   private record QueueingListener(BlockingQueue<Event> events, @Nullable StoreKey watchedKey)

@@ -111,7 +111,7 @@ final class CacheTrial {
   }
 
   private void fill() throws ExecutionException, InterruptedException, TimeoutException {
-    cache.get(id, unused -> id);
+    cache.get(id, _ -> id);
     Trial.expect(
         trial.await(store.read(key)) instanceof ReadReply.Found,
         "the value was not stored: "

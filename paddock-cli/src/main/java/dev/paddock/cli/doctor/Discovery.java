@@ -100,8 +100,7 @@ final class Discovery {
     List<RedisURI> named = settings.address().redisUris();
     if (settings.address().isRedlock()) {
       for (RedisURI uri : named) {
-        ConnectedServer unused =
-            connect(uri, LettuceServers.address(uri), ServerRole.REDLOCK_SERVER);
+        var _ = connect(uri, LettuceServers.address(uri), ServerRole.REDLOCK_SERVER);
       }
       return;
     }
@@ -142,7 +141,7 @@ final class Discovery {
   private void findReplicas(ConnectedServer primary, RedisURI template) {
     for (ServerInfo.Replica replica : primary.serverInfo().replicas()) {
       if (replica.port() > 0) {
-        ConnectedServer unused =
+        var _ =
             connect(
                 serverUri(template, replica.host(), replica.port()),
                 replica.host() + ":" + replica.port(),
@@ -173,7 +172,7 @@ final class Discovery {
         Map<String, String> known = decode(connection.sync().master(name.getBytes(UTF_8)));
         String host = known.getOrDefault("ip", "");
         int port = Integer.parseInt(known.getOrDefault("port", "0"));
-        primaries.computeIfAbsent(host + ":" + port, unused -> new ArrayList<>()).add(address);
+        primaries.computeIfAbsent(host + ":" + port, _ -> new ArrayList<>()).add(address);
         if (primary == null) {
           primary = serverUri(uri, host, port);
           checkSentinel(address, known, connection, name);
@@ -322,7 +321,7 @@ final class Discovery {
             "the cluster has no address for this node",
             "add it again (CLUSTER MEET), or remove it (CLUSTER FORGET)");
       } else if (uri != null && !myself && !address.equals(entry.address())) {
-        ConnectedServer unused =
+        var _ =
             connect(
                 serverUri(template, uri.getHost(), uri.getPort()),
                 address,

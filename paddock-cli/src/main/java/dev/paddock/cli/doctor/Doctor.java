@@ -212,7 +212,7 @@ final class Doctor {
       long begin = System.nanoTime();
       for (int i = 0; i < settings.pings() + WARM_UP_PINGS; i++) {
         long sent = System.nanoTime();
-        String unused = server.connection().sync().ping();
+        var _ = server.connection().sync().ping();
         if (i >= WARM_UP_PINGS) {
           pings.add(System.nanoTime() - sent);
         }
@@ -253,7 +253,7 @@ final class Doctor {
             .orElse(Long.MIN_VALUE);
     if (last != Long.MIN_VALUE) {
       long left = TimeUnit.MILLISECONDS.toNanos(DRIFT_INTERVAL_MILLIS) - (System.nanoTime() - last);
-      boolean unused = new CountDownLatch(1).await(Math.max(0, left), TimeUnit.NANOSECONDS);
+      var _ = new CountDownLatch(1).await(Math.max(0, left), TimeUnit.NANOSECONDS);
     }
   }
 

@@ -205,15 +205,11 @@ public final class DoctorCommand implements Callable<Integer> {
   static Map<String, List<Finding>> groupByServer(List<Finding> findings) {
     Map<Finding, Set<String>> nodes = new LinkedHashMap<>();
     for (Finding finding : findings) {
-      nodes
-          .computeIfAbsent(withoutServer(finding), unused -> new LinkedHashSet<>())
-          .add(finding.node());
+      nodes.computeIfAbsent(withoutServer(finding), _ -> new LinkedHashSet<>()).add(finding.node());
     }
     Map<String, List<Finding>> sections = new LinkedHashMap<>();
     nodes.forEach((finding, names) ->
-        sections
-            .computeIfAbsent(String.join(", ", names), unused -> new ArrayList<>())
-            .add(finding));
+        sections.computeIfAbsent(String.join(", ", names), _ -> new ArrayList<>()).add(finding));
     return sections;
   }
 

@@ -96,7 +96,7 @@ public final class MasterConnections implements AutoCloseable {
         all.add(node.is(RedisClusterNode.NodeFlag.MYSELF) ? entry : connect(uriOf(node)));
       }
     }
-    return all;
+    return List.copyOf(all);
   }
 
   public void warnIfReplica(Terminal terminal) {

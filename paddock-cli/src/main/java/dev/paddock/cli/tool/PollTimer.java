@@ -32,7 +32,7 @@ public final class PollTimer {
     }
     try {
       // Sleep by waiting on a latch that is never released.
-      boolean unused = new CountDownLatch(1).await(nanos, TimeUnit.NANOSECONDS);
+      var _ = new CountDownLatch(1).await(nanos, TimeUnit.NANOSECONDS);
       return !hasDeadline || endNanos - System.nanoTime() > 0;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

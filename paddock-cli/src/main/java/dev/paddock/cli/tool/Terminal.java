@@ -42,20 +42,11 @@ public final class Terminal {
         (interactive || forced) && Ansi.AUTO.enabled());
   }
 
-  /** Returns whether a terminal is attached. Since Java 22, a Console does not prove that. */
+  /** Returns whether a terminal is attached. A Console alone does not prove that. */
   @SuppressWarnings("SystemConsoleNull") // System.console() can be null.
   private static boolean isTerminal() {
     Console console = System.console();
-    if (console == null) {
-      return false;
-    }
-    try {
-      return Boolean.TRUE.equals(Console.class.getMethod("isTerminal").invoke(console));
-    } catch (NoSuchMethodException e) {
-      return true;
-    } catch (ReflectiveOperationException e) {
-      return false;
-    }
+    return console != null && console.isTerminal();
   }
 
   public void println(String line) {

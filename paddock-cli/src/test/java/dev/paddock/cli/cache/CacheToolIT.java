@@ -281,7 +281,7 @@ final class CacheToolIT {
           .until(() -> server.console().text("CLIENT", "LIST", "TYPE", "pubsub").contains("addr="));
       // Repeat the load, because the watch may miss it between two polls.
       while (watching.isAlive()) {
-        String unused = posts.get("1", id -> "loaded");
+        String _ = posts.get("1", id -> "loaded");
         watching.join(100);
         posts.put("1", "put");
         watching.join(100);

@@ -129,7 +129,6 @@ final class DemoIT {
   /** Asserts nothing about throughput or the time to return permits: both depend on the machine. */
   @Test
   @Tag("full")
-  @Tag("any-jdk")
   void demo_coldStart_onlyALimitSharedByAllProcessesCapsConcurrentLoads() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       DemoJar.Run run = run("--only=cold-start", "--redis=" + server.uri(), "--json");

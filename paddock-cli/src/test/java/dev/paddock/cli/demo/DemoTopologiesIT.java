@@ -29,7 +29,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the experiments on topologies other than a standalone server, and over TLS. */
-@Tag("any-jdk")
 @Tag("full")
 final class DemoTopologiesIT {
   private static final List<String> TIMES = List.of("--load-time=600ms", "--lease=450ms");

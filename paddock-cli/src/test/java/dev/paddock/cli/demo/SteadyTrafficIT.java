@@ -15,7 +15,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the demo's steady-traffic experiments, each of which takes 11 seconds of real time. */
 @Tag("full")
-@Tag("any-jdk")
 final class SteadyTrafficIT {
   @TempDir private Path folder;
 

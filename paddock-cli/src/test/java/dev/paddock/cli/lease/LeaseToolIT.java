@@ -271,9 +271,9 @@ final class LeaseToolIT {
         try (Lease lease = held(lock, "w")) {
           assertThat(lease.isValid()).isTrue();
           watching.completeOnTimeout(null, LIMIT.toSeconds(), TimeUnit.SECONDS);
-          boolean unused = new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS);
+          var _ = new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS);
         }
-        boolean unused = new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS);
+        var _ = new CountDownLatch(1).await(200, TimeUnit.MILLISECONDS);
       }
       Ran ran = requireNonNull(watching.get());
       assertThat(ran.out()).contains("  free, no waiters").contains("  held by ", ", token ");

@@ -114,7 +114,7 @@ public final class ObserveModeStats {
   public void sampleAvoidableLoadAsync(Supplier<CompletableFuture<?>> read) {
     int weight = samplingSuspended ? 0 : nextSampleWeight();
     if (weight > 0) {
-      var unused =
+      var _ =
           completedFuture(true)
               .thenCompose(started -> read.get())
               .whenComplete((found, failure) -> {

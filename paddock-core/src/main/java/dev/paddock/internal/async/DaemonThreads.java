@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates Paddock's threads, except for those of client libraries such as Netty.
  *
- * <p>They inherit no thread-locals, because they serve many callers. From Java 19 on, such a thread
- * also starts with the system class loader, which cannot see into an executable jar or a WAR. Each
- * thread therefore gets the application's loader, and passes it on to the threads that it starts,
- * such as those of Reactor's shared pools.
+ * <p>They inherit no thread-locals, because they serve many callers. Such a thread also starts with
+ * the system class loader, which cannot see into an executable jar or a WAR. Each thread therefore
+ * gets the application's loader, and passes it on to the threads that it starts, such as those of
+ * Reactor's shared pools.
  */
 public final class DaemonThreads implements ThreadFactory {
   private final ThreadFactory threads;
@@ -35,12 +35,9 @@ public final class DaemonThreads implements ThreadFactory {
     return new DaemonThreads(task -> newPlatformThread(task, prefix + count.incrementAndGet()));
   }
 
-  /** Returns a factory of virtual threads, which need Java 21. */
-  public static ThreadFactory virtual() throws ReflectiveOperationException {
-    Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
-    Class<?> type = Class.forName("java.lang.Thread$Builder");
-    type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
-    return new DaemonThreads((ThreadFactory) type.getMethod("factory").invoke(builder));
+  /** Returns a factory of virtual threads. */
+  public static ThreadFactory virtual() {
+    return new DaemonThreads(Thread.ofVirtual().inheritInheritableThreadLocals(false).factory());
   }
 
   private static Thread newPlatformThread(Runnable task, String name) {

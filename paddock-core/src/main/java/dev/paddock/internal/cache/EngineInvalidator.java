@@ -125,7 +125,7 @@ final class EngineInvalidator implements Invalidator, ChangeLog.Provider {
             ? CompletableFuture.allOf()
             : sendWithTimeout(
                 BarrierRequest.keyOf(space, null), () -> store.markers().append(request));
-    return logged.thenCompose(unused -> sendWithTimeout(key, () -> store.raiseBarrier(request)));
+    return logged.thenCompose(_ -> sendWithTimeout(key, () -> store.raiseBarrier(request)));
   }
 
   @Override

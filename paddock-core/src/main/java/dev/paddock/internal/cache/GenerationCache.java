@@ -101,6 +101,6 @@ final class GenerationCache {
     if (shards.size() > MAX_SHARDS) {
       shards.clear();
     }
-    return shards.computeIfAbsent(id, unused -> new Shard());
+    return shards.computeIfAbsent(id, _ -> new Shard());
   }
 }

@@ -163,7 +163,7 @@ public final class StoreCacheAside<V> implements Deleter {
       ClearGuard guard,
       @Nullable String cursor,
       CompletableFuture<@Nullable Void> done) {
-    var unused =
+    var _ =
         sendCommand("SCAN", pattern, () -> gateway.store().scan(pattern, leasedOnly, cursor))
             .thenCompose(page ->
                 delete(guard.beginBatch(KeyWriter.withoutPaddockKeys(requireNonNull(page).keys())))
@@ -253,7 +253,7 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public void throwIfWrongType() {
-      var unused = readBytes();
+      var _ = readBytes();
     }
 
     @Override

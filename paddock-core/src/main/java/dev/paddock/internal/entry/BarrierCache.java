@@ -240,9 +240,7 @@ public final class BarrierCache {
   }
 
   private CachedBarrier getOrAddBarrier(String label) {
-    return label.equals(CACHE_LABEL)
-        ? cacheBarrier
-        : byLabel.get(label, unused -> new CachedBarrier());
+    return label.equals(CACHE_LABEL) ? cacheBarrier : byLabel.get(label, _ -> new CachedBarrier());
   }
 
   /**
@@ -296,7 +294,7 @@ public final class BarrierCache {
     } finally {
       lock.unlock();
     }
-    fetchTimestamps(tags, unused -> {});
+    fetchTimestamps(tags, _ -> {});
   }
 
   /** Returns whether callers that arrived during a load may share its value. */
@@ -377,20 +375,24 @@ public final class BarrierCache {
           key,
           () -> replies.apply(key),
           (@Nullable ReadReply reply, @Nullable StoreException error) -> {
-            if (reply instanceof ReadReply.Found found) {
-              StoredEntry marker = found.entry();
-              versions.observe(label, MarkerStore.versionOf(marker), marker.seq(), sentNanos);
-              cacheTimestamp(label, marker.loadStartMillis(), sentNanos);
-            } else if (reply instanceof ReadReply.Missing) {
-              versions.observe(label, MarkerStore.NO_VERSION, 0, sentNanos);
-              cacheTimestamp(label, 0, sentNanos);
-            } else if (reply instanceof ReadReply.Unreadable unreadable) {
-              repairMarker(
-                  label, key, unreadable.reason(), failure, () -> onReply(batch, left, failure));
-              return;
-            } else {
-              failure.compareAndSet(
-                  null, error != null ? error : StoreFailures.noEffect("no barrier"));
+            switch (reply) {
+              case ReadReply.Found found -> {
+                StoredEntry marker = found.entry();
+                versions.observe(label, MarkerStore.versionOf(marker), marker.seq(), sentNanos);
+                cacheTimestamp(label, marker.loadStartMillis(), sentNanos);
+              }
+              case ReadReply.Missing _ -> {
+                versions.observe(label, MarkerStore.NO_VERSION, 0, sentNanos);
+                cacheTimestamp(label, 0, sentNanos);
+              }
+              case ReadReply.Unreadable unreadable -> {
+                repairMarker(
+                    label, key, unreadable.reason(), failure, () -> onReply(batch, left, failure));
+                return;
+              }
+              case null, default ->
+                  failure.compareAndSet(
+                      null, error != null ? error : StoreFailures.noEffect("no barrier"));
             }
             onReply(batch, left, failure);
           },

@@ -228,8 +228,7 @@ public final class Bulkhead {
     Runnable start =
         () -> {
           if (started.compareAndSet(false, true)) {
-            var unused =
-                issued.thenAccept(ticket -> engine.execute(() -> task.accept(ticket::leave)));
+            var _ = issued.thenAccept(ticket -> engine.execute(() -> task.accept(ticket::leave)));
           }
         };
     Ticket ticket = partition(NO_LIMIT, NO_LIMIT).enter(start);

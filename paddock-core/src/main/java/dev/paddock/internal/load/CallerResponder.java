@@ -63,7 +63,7 @@ final class CallerResponder<K, V> {
   /** Answers with the result of a load. A caller that may not share it loads for itself. */
   void deliver(LoadAttempt<K, V> load, Call<K, V> call) {
     callers.endWait(call, WaitEnd.ANSWERED);
-    if (call == load.loadingCall) {
+    if (call.equals(load.loadingCall)) {
       call.answer(LoadedValue.toLookup(load.currentRun().value()));
     } else if (!load.mayShareWith(call)) {
       redirect(call, WaiterAction.LOAD_ALONE, UnstoredOutcome.NOT_CACHEABLE);
@@ -143,8 +143,7 @@ final class CallerResponder<K, V> {
             loadNanos,
             waiters,
             (call, next) -> {
-              boolean loadsHere =
-                  granted && next.loadsAlone() && call == waiters.get(waiters.size() - 1);
+              boolean loadsHere = granted && next.loadsAlone() && call.equals(waiters.getLast());
               if (!loadsHere && !next.retries()) {
                 callers.remove(call);
                 redirect(call, next, outcome);

@@ -125,7 +125,7 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
       } else {
         complete(loader.load(key, this), null);
       }
-    } catch (ThreadBoundLoader.WrongThreadException e) {
+    } catch (ThreadBoundLoader.NeedsCallerThreadException e) {
       cancel();
     } catch (Error e) {
       complete(null, e);

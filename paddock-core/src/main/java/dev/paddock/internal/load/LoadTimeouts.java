@@ -60,7 +60,7 @@ final class LoadTimeouts<K, V> {
 
   private void startHardTimeout(Call<K, V> call) {
     Duration hard = table.cache.config().hardLoadTimeout();
-    if (hard != null && attempt != null && call == attempt.loadingCall) {
+    if (hard != null && attempt != null && call.equals(attempt.loadingCall)) {
       callers.startLoadTimer(call, hard.toNanos() - attempt.elapsedNanos(), this::onHardTimeout);
     }
   }

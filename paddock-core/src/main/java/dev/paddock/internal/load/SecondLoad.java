@@ -50,8 +50,7 @@ final class SecondLoad {
   void onStart() {
     ClearMarks marks = table.clearMarks;
     if (marks != null && load.loadReason == Reason.SECOND_LOAD) {
-      var unused =
-          marks.wasCleared(load.flight.key()).thenAccept(marked -> beganUnmarked = !marked);
+      var _ = marks.wasCleared(load.flight.key()).thenAccept(marked -> beganUnmarked = !marked);
     }
   }
 
@@ -65,7 +64,7 @@ final class SecondLoad {
   /** Reads the clear's mark now, because it may have expired by the end of the load. */
   void lookForClear() {
     if (mayFollowClear()) {
-      var unused = readClearMark();
+      var _ = readClearMark();
     }
   }
 
@@ -126,7 +125,7 @@ final class SecondLoad {
   void takeLastLook(Runnable then) {
     hasStoppedLooking = true;
     ClearMarks marks = requireNonNull(table.clearMarks);
-    var unused = marks.waitBrieflyFor(readClearMark()).thenRun(then);
+    var _ = marks.waitBrieflyFor(readClearMark()).thenRun(then);
   }
 
   FillRequest addTo(FillRequest fill) {

@@ -174,7 +174,7 @@ final class CircuitBreaker {
     if (!needed.getAsBoolean()) {
       return;
     }
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(probe)
             .thenComposeAsync(Supplier::get, env.executor())
             .thenAccept(answered -> {

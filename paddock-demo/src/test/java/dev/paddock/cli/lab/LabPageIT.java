@@ -43,7 +43,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Runs experiments in a real browser and checks that the page matches the engine's events. */
-@Tag("any-jdk")
 @Tag("ci")
 final class LabPageIT {
   private static final Duration LIMIT = Duration.ofMinutes(3);

@@ -95,7 +95,7 @@ public final class StrictMapper {
    * Reads times with the shape NUMBER_INT in milliseconds, as Jackson writes them. Before 3.3, it
    * would read them as seconds.
    */
-  private static class IntegerTimes extends JacksonAnnotationIntrospector {
+  static class IntegerTimes extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;
 
     @Override

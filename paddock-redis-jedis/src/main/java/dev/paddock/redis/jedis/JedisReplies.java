@@ -35,15 +35,14 @@ final class JedisReplies {
   }
 
   private static void flatten(@Nullable Object reply, List<byte[]> into) {
-    if (reply instanceof byte[] bytes) {
-      into.add(bytes);
-    } else if (reply instanceof List<?> several) {
-      several.forEach(each -> flatten(each, into));
-    } else if (reply instanceof Map.Entry<?, ?> pair) {
-      flatten(pair.getKey(), into);
-      flatten(pair.getValue(), into);
-    } else {
-      into.add(Objects.toString(reply, "").getBytes(US_ASCII));
+    switch (reply) {
+      case byte[] bytes -> into.add(bytes);
+      case List<?> several -> several.forEach(each -> flatten(each, into));
+      case Map.Entry<?, ?> pair -> {
+        flatten(pair.getKey(), into);
+        flatten(pair.getValue(), into);
+      }
+      case null, default -> into.add(Objects.toString(reply, "").getBytes(US_ASCII));
     }
   }
 

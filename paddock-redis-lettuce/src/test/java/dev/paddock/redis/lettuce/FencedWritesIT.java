@@ -160,7 +160,7 @@ final class FencedWritesIT {
   void uncachedScript_insideMulti_runsInThatTransaction() throws Exception {
     server.console().command("SCRIPT", "FLUSH");
     var commands = connection.async();
-    var unused = commands.multi();
+    var _ = commands.multi();
     var outcome =
         FencedWrites.send(commands, FencedWrite.set(KEY, "draft".getBytes(UTF_8), null, 34, B));
     var deleted = commands.del(KEY);

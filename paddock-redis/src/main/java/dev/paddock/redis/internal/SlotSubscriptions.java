@@ -100,7 +100,7 @@ public final class SlotSubscriptions<N> {
       if (!ready.isDone()) {
         Environment.Timer timer =
             environment.schedule(() -> ready.complete(false), confirmTimeoutNanos);
-        CompletableFuture<?> unused = ready.whenComplete((known, never) -> timer.cancel());
+        CompletableFuture<?> _ = ready.whenComplete((known, never) -> timer.cancel());
       }
     }
 

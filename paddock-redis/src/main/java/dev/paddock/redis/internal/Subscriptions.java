@@ -103,7 +103,7 @@ public final class Subscriptions {
       if (timer == null) {
         subscription.ready.complete(false);
       } else {
-        var unused = subscription.ready.whenComplete((ready, never) -> timer.cancel());
+        var _ = subscription.ready.whenComplete((ready, never) -> timer.cancel());
       }
     }
     return subscription;

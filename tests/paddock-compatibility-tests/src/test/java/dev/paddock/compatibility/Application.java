@@ -103,7 +103,7 @@ final class Application implements Operations, AutoCloseable {
 
   @Override
   public String get(String key, String value) {
-    return texts.get(key, unused -> value, texts.options().tags(key));
+    return texts.get(key, _ -> value, texts.options().tags(key));
   }
 
   @Override
@@ -113,7 +113,7 @@ final class Application implements Operations, AutoCloseable {
 
   @Override
   public String getNear(String key, String value) {
-    return near.get(key, unused -> value);
+    return near.get(key, _ -> value);
   }
 
   @Override
@@ -134,7 +134,7 @@ final class Application implements Operations, AutoCloseable {
     load =
         texts.getAsync(
             key,
-            unused -> {
+            _ -> {
               started.complete(null);
               return result.get();
             });

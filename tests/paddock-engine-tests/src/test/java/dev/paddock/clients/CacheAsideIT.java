@@ -47,7 +47,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests cache-aside in plain Java, alongside a Redis client that does not use Paddock. */
-@Tag("any-jdk")
 final class CacheAsideIT extends ClientSuite {
   private static final Duration TTL = Duration.ofMinutes(10);
   private static RedisServerProcess server;

@@ -50,7 +50,7 @@ final class QuietClosingIT extends ClientSuite {
 
   private void subscribe(LeaseLock lock) {
     assertThat(lock.tryAcquire("job", LEASE)).isPresent();
-    var unused = lock.tryAcquireAsync("job", LEASE.waitTime(LIMIT));
+    var _ = lock.tryAcquireAsync("job", LEASE.waitTime(LIMIT));
   }
 
   @Test

@@ -156,7 +156,7 @@ final class RedisAclIT {
         "k",
         (key, context) -> {
           context.tags("news");
-          waiter.set(CompletableFuture.supplyAsync(() -> reader.get(key, unused -> "second load")));
+          waiter.set(CompletableFuture.supplyAsync(() -> reader.get(key, _ -> "second load")));
           awaitSubscriber(nodes, "pdk:{*}:shop:" + writer.name() + ":k");
           return "loaded";
         });

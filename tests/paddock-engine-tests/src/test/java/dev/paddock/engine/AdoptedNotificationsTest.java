@@ -48,7 +48,7 @@ final class AdoptedNotificationsTest {
             AdoptedForm.leaseKey(bytes(key)),
             message -> published.add(new String(message, ISO_8859_1)));
     fleet.env.run();
-    var unused = grant.fill(bytes(value), timeToLive);
+    var _ = grant.fill(bytes(value), timeToLive);
     fleet.advance(MOMENT);
     stranger.close();
   }

@@ -238,7 +238,7 @@ final class AdoptedRefreshTest {
       Grant grant = hit(a, "k");
       if (grant != null) {
         refreshMillis.add((millis() - start) / 1_000);
-        var unused = fails ? grant.fail(new IllegalStateException("down")) : grant.skip();
+        var _ = fails ? grant.fail(new IllegalStateException("down")) : grant.skip();
       }
       fleet.advance(STEP);
     }

@@ -263,8 +263,7 @@ final class ChangeLogTest {
       } else if (action < 20) {
         Change change = new Change(key, env.nanoTime());
         ChangeLog log = random.nextBoolean() ? here : there;
-        var unused =
-            log.record(new byte[] {(byte) key}, 0, null).thenRun(() -> confirmed.add(change));
+        var _ = log.record(new byte[] {(byte) key}, 0, null).thenRun(() -> confirmed.add(change));
       } else {
         long since = env.nanoTime() - Duration.ofMillis(random.nextInt(600)).toNanos();
         boolean changed =

@@ -72,7 +72,7 @@ final class ClaimTest {
     fleet.advance(Duration.ofMillis(100));
     fleet.redis.command("DEL", new String(AdoptedForm.leaseKey(bytes("k")), ISO_8859_1));
 
-    var unused = fills ? revoked.fill(bytes("old"), null) : revoked.skip();
+    var _ = fills ? revoked.fill(bytes("old"), null) : revoked.skip();
     fleet.advance(Duration.ofMillis(20));
 
     assertThat(waiter.answer().getNow(null)).isInstanceOf(Grant.class);
@@ -166,7 +166,7 @@ final class ClaimTest {
     Claim later = a.claim("k");
     Grant hedgeGrant = a.granted(hedge);
     var unneeded = List.of(slow.whenUnneeded(), hedgeGrant.whenUnneeded());
-    var unused = unneeded.get(1).thenCompose(done -> hedgeGrant.giveUp());
+    var _ = unneeded.get(1).thenCompose(done -> hedgeGrant.giveUp());
     fleet.advance(SECOND);
     assertThat(unneeded).noneMatch(each -> each.isDone());
 

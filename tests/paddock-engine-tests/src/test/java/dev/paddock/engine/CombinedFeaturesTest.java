@@ -86,7 +86,7 @@ final class CombinedFeaturesTest {
     a.get("k");
     fleet.advance(ofMillis(20));
     fleet.source.change();
-    var unused = a.cache.clearAsync();
+    var _ = a.cache.clearAsync();
     fleet.advance(ofSeconds(1));
     assertThat(read(a, "k")).isEqualTo("v2");
   }

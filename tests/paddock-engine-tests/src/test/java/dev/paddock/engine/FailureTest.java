@@ -53,7 +53,7 @@ final class FailureTest {
         .extracting(answer -> answer.error)
         .hasOnlyElementsOfType(LoadFailedException.class)
         .doesNotHaveDuplicates()
-        .allMatch(error -> Objects.requireNonNull(error).getCause() == cause);
+        .allMatch(error -> cause.equals(Objects.requireNonNull(error).getCause()));
     assertThat(fleet.source.loads).isEqualTo(1);
   }
 

@@ -278,7 +278,7 @@ final class Fleet {
       this.what = what;
       this.startNanos = startNanos;
       this.future = future;
-      var unused =
+      var _ =
           future.whenComplete((value, failure) -> {
             completions++;
             endNanos = env.elapsedNanos();

@@ -137,7 +137,7 @@ final class LifecycleTest {
                 "k",
                 key -> {
                   try {
-                    var unused = a.cache.getAsync(key, fleet.source.loader());
+                    var _ = a.cache.getAsync(key, fleet.source.loader());
                   } catch (RecursiveLoadException e) {
                     inside.set(e);
                   }
@@ -169,7 +169,7 @@ final class LifecycleTest {
     fleet.source.failure = new IllegalStateException("once");
     CompletableFuture<String> first = a.cache.getAsync("k", fleet.source.loader());
     AtomicReference<Answer> retried = new AtomicReference<>();
-    var unused =
+    var _ =
         first.whenComplete((value, error) -> {
           fleet.source.failure = null;
           retried.set(

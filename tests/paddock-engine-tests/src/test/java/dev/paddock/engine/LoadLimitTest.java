@@ -197,7 +197,7 @@ final class LoadLimitTest extends LoadLimitSuite {
   @Test
   void asyncLoadThatNeverCompletes_eventuallyLosesItsPermitToTheNextLoad() {
     Node a = node("a", 1, builder -> builder.leaseTime(ofSeconds(1)).maxLoadTime(ofSeconds(1)));
-    var unused = occupy(a);
+    var _ = occupy(a);
     Answer next = a.get("x");
     pass(3300);
     assertThat(next.value()).isEqualTo("v1");
@@ -365,7 +365,7 @@ final class LoadLimitTest extends LoadLimitSuite {
     pass(300);
 
     // Release twice, as happens when two caches share the limit.
-    var unused = Protector.of(a.cache).releaseLeases();
+    var _ = Protector.of(a.cache).releaseLeases();
     fleet.env.await(Protector.of(a.cache).releaseLeases(), ofMillis(100));
     pass(10);
     assertThat(state(b).share()).isEqualTo(4);

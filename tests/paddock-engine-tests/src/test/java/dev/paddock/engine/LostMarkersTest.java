@@ -93,7 +93,7 @@ final class LostMarkersTest {
 
   private FillStore openStore() {
     AtomicReference<FillStore> opened = new AtomicReference<>();
-    fleet.storeWrapper = store -> opened.updateAndGet(unused -> store);
+    fleet.storeWrapper = store -> opened.updateAndGet(_ -> store);
     node();
     fleet.storeWrapper = store -> store;
     return opened.get();

@@ -67,6 +67,7 @@ final class PermitWaitTest extends ClaimLoopFixture {
   }
 
   @Test
+  @SuppressWarnings("ReferenceEquality") // An equal value is not the same object.
   void sourceDown_callsWithDifferentArgumentsFailSoon_withoutSharingExceptions() {
     startWithLimit(2);
     source = load -> new SQLTimeoutException();

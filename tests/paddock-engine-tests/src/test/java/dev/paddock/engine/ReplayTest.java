@@ -324,7 +324,7 @@ final class ReplayTest {
     down();
     fails(Change.INVALIDATE.apply(a));
     network(request -> RequestFate.DELIVERED.delayed(ZERO, ofMillis(500)));
-    var unused = a.cache.lookupAsync("k");
+    var _ = a.cache.lookupAsync("k");
     fleet.advance(ofMillis(10));
     assertThat(get(b)).isEqualTo("v2");
     fleet.source.change();
@@ -487,7 +487,7 @@ final class ReplayTest {
     start(builder -> builder);
     network(request -> isBad(request) ? RequestFate.LOST_REQUEST : RequestFate.DELIVERED);
     for (int i = 0; i < 250_000; i++) {
-      var unused = a.cache.lookupAsync("bad");
+      var _ = a.cache.lookupAsync("bad");
     }
     assertThat(error(Change.INVALIDATE.apply(a))).isInstanceOf(TooManyCallsException.class);
     fleet.advance(ofMillis(800));
@@ -506,7 +506,7 @@ final class ReplayTest {
     var first = a.cache.putAsync("k", "first");
     var second = a.cache.putAsync("k", "second");
     for (int i = 0; i < 250_000; i++) {
-      var unused = a.cache.lookupAsync("bad");
+      var _ = a.cache.lookupAsync("bad");
     }
     assertThat(error(change.apply(a))).isInstanceOf(TooManyCallsException.class);
     await(CompletableFuture.allOf(first, second));
@@ -576,7 +576,7 @@ final class ReplayTest {
   void close_resendsInvalidationsWhoseRequestsWereLost(int outageMillis) {
     start(builder -> builder);
     network(request -> RequestFate.LOST_REQUEST);
-    var unused = Change.INVALIDATE.apply(a);
+    var _ = Change.INVALIDATE.apply(a);
     fleet.advance(ofMillis(outageMillis));
     up();
     assertThat(logOf(a::close)).noneMatch(line -> line.contains("unconfirmed"));

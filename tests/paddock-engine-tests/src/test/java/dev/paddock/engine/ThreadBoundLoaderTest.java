@@ -51,7 +51,7 @@ final class ThreadBoundLoaderTest {
     public String load(String key, LoadContext<String, String> context) {
       if (!Thread.currentThread().equals(thread)) {
         needsCallerThread = true;
-        throw new WrongThreadException();
+        throw new NeedsCallerThreadException();
       }
       loading = true;
       return source.join();

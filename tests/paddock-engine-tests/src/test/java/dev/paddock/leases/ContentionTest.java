@@ -42,7 +42,7 @@ final class ContentionTest {
       return;
     }
     long start = fleet.env.nanoTime();
-    var unused =
+    var _ =
         node.lock
             .tryAcquireAsync("job", PATIENT)
             .thenAccept(got -> {
@@ -55,7 +55,7 @@ final class ContentionTest {
   }
 
   private void finish(Node node, Lease lease, long holdMillis) {
-    var unused =
+    var _ =
         lease
             .releaseAsync()
             .thenAccept(outcome -> {

@@ -45,7 +45,7 @@ final class FuturesTest {
   private final LeaseLock lock = lock();
   private int starts;
 
-  private enum GivingUp {
+  enum GivingUp {
     CANCEL,
     TIME_OUT,
     FALL_BACK;

@@ -70,7 +70,7 @@ final class LeaseFleet {
     redis.setOutOfMemory(false);
     for (Node node : nodes) {
       for (Lease lease : node.held) {
-        var unused = lease.releaseAsync();
+        var _ = lease.releaseAsync();
       }
     }
     advance(Duration.ofMinutes(10));
@@ -159,7 +159,7 @@ final class LeaseFleet {
 
     private Attempt(CompletableFuture<Optional<Lease>> future, List<Lease> held) {
       this.future = future;
-      var unused =
+      var _ =
           future.whenComplete((lease, error) -> {
             endNanos = env.elapsedNanos();
             if (lease != null) {

@@ -116,7 +116,7 @@ final class ReleaseTest {
     });
     try {
       fleet.redis.setInterceptor(request -> RequestFate.LOST_REQUEST);
-      var unused = lease.releaseAfter(Duration.ofSeconds(holdSeconds));
+      var _ = lease.releaseAfter(Duration.ofSeconds(holdSeconds));
       fleet.advance(Duration.ofMillis(closeAfterMillis));
       a.lock.close();
       fleet.advance(Duration.ofMinutes(1));

@@ -206,7 +206,7 @@ final class WaitingTest {
     List<Integer> order = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
       int number = i;
-      var unused =
+      var _ =
           b.begin("job", PATIENT)
               .future
               .thenAccept(got -> {
@@ -230,7 +230,7 @@ final class WaitingTest {
     for (Node node : nodes) {
       for (int i = 0; i < 16; i++) {
         holds++;
-        var unused =
+        var _ =
             node.begin("job", PATIENT)
                 .future
                 .thenAccept(got -> {
@@ -253,7 +253,7 @@ final class WaitingTest {
     List<Node> holders = new ArrayList<>();
     for (Node node : nodes) {
       for (int i = 0; i < 12; i++) {
-        var unused =
+        var _ =
             node.begin("job", PATIENT)
                 .future
                 .thenAccept(got -> {
@@ -286,7 +286,7 @@ final class WaitingTest {
     Lease lease = a.acquire("job", TEN_SECONDS);
     List<Node> holders = new ArrayList<>();
     for (Node node : nodes) {
-      var unused =
+      var _ =
           node.begin("job", PATIENT)
               .future
               .thenAccept(got -> {
@@ -440,6 +440,6 @@ final class WaitingTest {
   }
 
   private static void giveBack(Lease lease) {
-    var unused = lease.releaseAsync();
+    var _ = lease.releaseAsync();
   }
 }

@@ -131,6 +131,6 @@ public final class Application implements AutoCloseable {
           .submit(() -> resources.addressResolverGroup().getResolver(thread).close())
           .syncUninterruptibly();
     }
-    var unused = provider.release(threads, 0, 2, TimeUnit.SECONDS);
+    var _ = provider.release(threads, 0, 2, TimeUnit.SECONDS);
   }
 }

@@ -268,7 +268,7 @@ final class ConnectionIncidentsIT implements NettyCustomizer {
     eventually(
         "the near cache tries to connect",
         () -> {
-          var unused = inBackground(() -> app.shop().find("popular"));
+          var _ = inBackground(() -> app.shop().find("popular"));
           return connectionAttempts.get() > before;
         });
   }

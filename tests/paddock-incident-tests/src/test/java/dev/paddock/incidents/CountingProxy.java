@@ -140,7 +140,7 @@ final class CountingProxy implements AutoCloseable {
       }
     } catch (IOException disconnected) {
       // A real server also runs the commands that it received before the client left.
-      var unused = forwarded.whenComplete((done, failure) -> drop(server));
+      var _ = forwarded.whenComplete((done, failure) -> drop(server));
     }
   }
 

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * {@code "-Dincidents=JEDIS FROZEN"}. Each incident prints what it counted.
  */
 @Tag("ci")
-@Tag("any-jdk")
 @ExtendWith(Aftermath.OfClass.class)
 final class IncidentTrafficIT {
   /**

@@ -79,7 +79,7 @@ enum JobRunner {
                   .ifPresent(held -> extendDuring(work, held, time)));
     }
 
-    /** Extends the lock beside the work, as ShedLock's {@code KeepAliveLockProvider} does. */
+    // Extends the lock beside the work, as ShedLock's KeepAliveLockProvider does.
     private void extendDuring(Consumer<Lease> work, SimpleLock first, Duration time) {
       Lease lease = CurrentLease.get().orElseThrow();
       CompletableFuture<?> running = Application.inBackground(() -> work.accept(lease));

@@ -79,7 +79,7 @@ final class NameServer implements AutoCloseable {
       while (true) {
         DatagramPacket query = new DatagramPacket(new byte[512], 512);
         socket.receive(query);
-        var unused = recovered.thenRun(() -> answer(query));
+        var _ = recovered.thenRun(() -> answer(query));
       }
     } catch (IOException e) {
       socket.close();

@@ -121,7 +121,6 @@ interface Server {
     }
 
     private String post(String path, String json, String token) throws Exception {
-      // Before Java 21, an HttpClient cannot be closed, and its thread would count as a leak.
       URI uri = URI.create("http://127.0.0.1:" + port + "/v3/" + path);
       var request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
       request.setRequestProperty("Connection", "close");

@@ -42,7 +42,7 @@ final class ThreadEndGuardTest extends ChannelOutboundHandlerAdapter implements 
     ThreadEndGuard guard = new ThreadEndGuard(this);
     RedisClient client =
         RedisClient.create(ClientResources.builder().nettyCustomizer(guard).build());
-    var unused = client.connectAsync(StringCodec.UTF8, RedisURI.create("127.0.0.1", 1));
+    var _ = client.connectAsync(StringCodec.UTF8, RedisURI.create("127.0.0.1", 1));
     Channel channel = connecting.get(1, MINUTES);
 
     CompletableFuture.completedFuture(client)

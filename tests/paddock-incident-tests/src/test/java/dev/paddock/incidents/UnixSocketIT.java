@@ -51,7 +51,7 @@ final class UnixSocketIT {
 
       // Leave a subscription open, which the lock closes only after the factory has stopped.
       LeaseOptions waiting = LeaseOptions.defaults().waitTime(Duration.ofMinutes(10));
-      var unused = application.context.getBean(LeaseLock.class).tryAcquireAsync("order:7", waiting);
+      var _ = application.context.getBean(LeaseLock.class).tryAcquireAsync("order:7", waiting);
       RealIncident.eventually(
           "the waiter has subscribed",
           () -> !((List<?>) redis.console().command("PUBSUB", "CHANNELS")).isEmpty());

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Adding the starter to an existing application changes nothing but the number of queries. */
 @Tag("ci")
-@Tag("any-jdk")
 final class CatalogIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int CALLERS = 20;

@@ -66,7 +66,7 @@ final class GrpcOverloadIT {
 
     Throwable failure(ManagedChannel channel, Status.Code code, CallOptions options) {
       return catchThrowable(() -> {
-        var unused =
+        var _ =
             switch (this) {
               case BLOCKING -> ClientCalls.blockingUnaryCall(channel, FAIL, options, code);
               case CHECKED -> ClientCalls.blockingV2UnaryCall(channel, FAIL, options, code);

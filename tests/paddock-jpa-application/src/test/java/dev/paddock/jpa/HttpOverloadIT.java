@@ -69,6 +69,7 @@ final class HttpOverloadIT {
     WEB_CLIENT,
     FEIGN;
 
+    @SuppressWarnings({"deprecation", "removal"}) // Applications still use these clients.
     String get(String url, Duration timeout) {
       return switch (this) {
         case REST_TEMPLATE -> {
@@ -165,7 +166,7 @@ final class HttpOverloadIT {
   void exhaustedPoolOfApacheHttpClient4_isAnOverload() throws IOException {
     try (var client =
         org.apache.http.impl.client.HttpClients.custom().setMaxConnPerRoute(1).build()) {
-      var unused = client.execute(new HttpGet(url("endless")));
+      var _ = client.execute(new HttpGet(url("endless")));
       HttpGet second = new HttpGet(url("endless"));
       second.setConfig(RequestConfig.custom().setConnectionRequestTimeout(50).build());
 
@@ -181,8 +182,7 @@ final class HttpOverloadIT {
     try (var client = HttpClients.custom().setConnectionManager(pool).build()) {
       // Leave the response for the client to close. Closing it here would wait for its endless
       // body.
-      var unused =
-          client.executeOpen(null, ClassicRequestBuilder.get(url("endless")).build(), null);
+      var _ = client.executeOpen(null, ClassicRequestBuilder.get(url("endless")).build(), null);
       var requests = new HttpComponentsClientHttpRequestFactory(client);
       requests.setConnectionRequestTimeout(50);
 

@@ -33,7 +33,6 @@ import org.springframework.util.FileSystemUtils;
 
 /** Tests {@code evict-again-after} with loads from a PostgreSQL standby that lags by a second. */
 @Tag("full")
-@Tag("any-jdk")
 @Timeout(300)
 final class LaggingStandbyIT {
   private static final Duration DELAY = Duration.ofSeconds(3);

@@ -75,7 +75,7 @@ final class Progress {
               interrupt();
               try {
                 // Ignore a timeout, and let the JVM exit without a report.
-                boolean unused = reportPrinted.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                var _ = reportPrinted.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }

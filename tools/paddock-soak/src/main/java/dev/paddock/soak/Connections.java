@@ -145,7 +145,7 @@ final class Connections implements AutoCloseable {
       client.shutdown(Duration.ZERO, Duration.ofSeconds(1));
     }
     if (resources != null) {
-      var unused = resources.shutdown(0, 1, TimeUnit.SECONDS);
+      var _ = resources.shutdown(0, 1, TimeUnit.SECONDS);
     }
   }
 }

@@ -170,27 +170,25 @@ final class FaultInjector {
 
   private Repair inject(Fault fault, int slot, @Nullable RedisServerProcess chosen)
       throws IOException, InterruptedException {
-    switch (fault) {
+    return switch (fault) {
       case WORKER_STOP, WORKER_KILL -> {
         faultedWorkers.add(slot);
         log(fault, "worker " + slot);
-        return injectWorkerFault(fault, slot);
+        yield injectWorkerFault(fault, slot);
       }
-      case LINK_CUT, LINK_SLOW, LINK_ONE_WAY -> {
-        return injectLinkFault(fault, slot);
-      }
+      case LINK_CUT, LINK_SLOW, LINK_ONE_WAY -> injectLinkFault(fault, slot);
       case SERVER_KILL, FAILOVER, SLOT_MOVE, PARTITION, SPLIT_BRAIN -> {
         log(fault, "primaries: " + deployment.describePrimaries());
-        return injectExclusive(fault);
+        yield injectExclusive(fault);
       }
       default -> {
         RedisServerProcess server = chosen == null ? deployment.randomPrimary(random) : chosen;
         log(fault, "server " + server.port());
         boolean already = serverFaulted;
         serverFaulted = true;
-        return injectServerFault(fault, server, already);
+        yield injectServerFault(fault, server, already);
       }
-    }
+    };
   }
 
   private Repair injectWorkerFault(Fault fault, int slot) throws IOException, InterruptedException {
@@ -230,21 +228,21 @@ final class FaultInjector {
   }
 
   private Repair injectLinkFault(Fault fault, ProxyGroup links) {
-    switch (fault) {
+    return switch (fault) {
       case LINK_CUT -> {
         links.cutConnections();
-        return links::heal;
+        yield links::heal;
       }
       case LINK_SLOW -> {
         links.delay(
             Duration.ofMillis(random.nextInt(10, 120)), Duration.ofMillis(random.nextInt(10, 120)));
-        return links::heal;
+        yield links::heal;
       }
       default -> {
         links.blackHole(random.nextBoolean());
-        return links::healAndReconnect;
+        yield links::healAndReconnect;
       }
-    }
+    };
   }
 
   private Repair injectExclusive(Fault fault) throws InterruptedException {
@@ -286,16 +284,16 @@ final class FaultInjector {
 
   private Repair injectServerFault(Fault fault, RedisServerProcess server, boolean already)
       throws InterruptedException {
-    switch (fault) {
+    return switch (fault) {
       case SERVER_STOP -> {
         if (already) {
-          return () -> {};
+          yield () -> {};
         }
         server.pause();
         // Keep the pause short enough not to trigger a failover.
         TimeUnit.MILLISECONDS.sleep(random.nextInt(200, 1500));
         server.resume();
-        return () -> {};
+        yield () -> {};
       }
       case CLIENT_PAUSE -> {
         AdminCommands.command(
@@ -304,26 +302,24 @@ final class FaultInjector {
             "PAUSE",
             random.nextInt(200, 1500),
             random.nextBoolean() ? "ALL" : "WRITE");
-        return () -> {};
+        yield () -> {};
       }
       case CLIENT_KILL -> {
         AdminCommands.command(server, "CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes");
         AdminCommands.command(server, "CLIENT", "KILL", "TYPE", "pubsub");
-        return () -> {};
+        yield () -> {};
       }
       case SCRIPT_FLUSH -> {
         AdminCommands.command(server, "SCRIPT", "FLUSH");
-        return () -> {};
+        yield () -> {};
       }
       case OUT_OF_MEMORY -> {
         AdminCommands.command(server, "CONFIG", "SET", "maxmemory", "1mb");
-        return () -> AdminCommands.command(server, "CONFIG", "SET", "maxmemory", "0");
+        yield () -> AdminCommands.command(server, "CONFIG", "SET", "maxmemory", "0");
       }
-      case CLOCK_JUMP -> {
-        return jumpClock(server);
-      }
+      case CLOCK_JUMP -> jumpClock(server);
       default -> throw new IllegalArgumentException(fault.description());
-    }
+    };
   }
 
   private Repair jumpClock(RedisServerProcess server) {

@@ -202,70 +202,76 @@ final class History {
   }
 
   private void dispatch(String worker, WorkerMessage message) {
-    if (message instanceof WorkerMessage.Reads reads) {
-      recordReads(worker, reads.rows());
-    } else if (message instanceof WorkerMessage.LoadBegan began) {
-      LoadCheck.Load load =
-          new LoadCheck.Load(worker, began.key(), began.atNanos(), began.leased());
-      loads.computeIfAbsent(began.key(), key -> new ArrayList<>()).add(load);
-      runningLoads.put(worker + "/" + began.load(), load);
-      latestLoads.put(worker + "/" + began.key(), load);
-      counts.merge("loads", 1L, Long::sum);
-    } else if (message instanceof WorkerMessage.LoadEnded ended) {
-      LoadCheck.Load load = runningLoads.remove(worker + "/" + ended.load());
-      if (load != null) {
-        load.endNanos = ended.atNanos();
-        load.failed = ended.failed();
+    switch (message) {
+      case WorkerMessage.Reads reads -> recordReads(worker, reads.rows());
+      case WorkerMessage.LoadBegan began -> {
+        LoadCheck.Load load =
+            new LoadCheck.Load(worker, began.key(), began.atNanos(), began.leased());
+        loads.computeIfAbsent(began.key(), key -> new ArrayList<>()).add(load);
+        runningLoads.put(worker + "/" + began.load(), load);
+        latestLoads.put(worker + "/" + began.key(), load);
+        counts.merge("loads", 1L, Long::sum);
       }
-    } else if (message instanceof WorkerMessage.FillEnded fill) {
-      LoadCheck.Load load = latestLoads.get(worker + "/" + fill.key());
-      if (load != null) {
-        load.fillOutcome = fill.outcome();
-        load.fillEndNanos = fill.atNanos();
+      case WorkerMessage.LoadEnded ended -> {
+        LoadCheck.Load load = runningLoads.remove(worker + "/" + ended.load());
+        if (load != null) {
+          load.endNanos = ended.atNanos();
+          load.failed = ended.failed();
+        }
       }
-    } else if (message instanceof WorkerMessage.LeaseLost lost) {
-      LoadCheck.Load load = latestLoads.get(worker + "/" + lost.key());
-      if (load != null) {
-        load.leaseLostNanos = lost.atNanos();
+      case WorkerMessage.FillEnded fill -> {
+        LoadCheck.Load load = latestLoads.get(worker + "/" + fill.key());
+        if (load != null) {
+          load.fillOutcome = fill.outcome();
+          load.fillEndNanos = fill.atNanos();
+        }
       }
-      // Accept the lost lease as a reason for loading without a lease. If a worker is paused just
-      // after it acquires a lease, the lease can expire before the load starts.
-      unleasedLoadCauseTimes.computeIfAbsent(worker, name -> new ArrayList<>()).add(lost.atNanos());
-      counts.merge("leasesLost", 1L, Long::sum);
-    } else if (message instanceof WorkerMessage.Invalidating begins) {
-      List<LoadCheck.Reason> all =
-          invalidations.computeIfAbsent(begins.key(), key -> new ArrayList<>());
-      pendingInvalidationIndexByWorker.put(worker, all.size());
-      all.add(new LoadCheck.Reason("invalidated", begins.atNanos(), Long.MAX_VALUE));
-    } else if (message instanceof WorkerMessage.Invalidated invalidated) {
-      recordInvalidation(worker, invalidated);
-    } else if (message instanceof WorkerMessage.Stalled stall) {
-      stalls
-          .computeIfAbsent(worker, name -> new ArrayList<>())
-          .add(new Interval(stall.from(), stall.to()));
-    } else if (message instanceof WorkerMessage.Unprotected cause) {
-      unleasedLoadCauseTimes
-          .computeIfAbsent(worker, name -> new ArrayList<>())
-          .add(cause.atNanos());
-    } else if (message instanceof WorkerMessage.OutageServed served) {
-      outageReadTimes
-          .computeIfAbsent(worker + "/" + served.key(), key -> new TreeSet<>())
-          .add(served.atNanos());
-    } else if (message instanceof WorkerMessage.CanaryPut put) {
-      if (put.acknowledged()) {
-        canaryPuts.add(new Interval(put.startNanos(), put.endNanos()));
-      } else {
-        failedCanaryPutPeriods.add(
-            new Interval(put.startNanos(), put.endNanos() + FAILED_PUT_INVALIDATION_WINDOW_NANOS));
+      case WorkerMessage.LeaseLost lost -> {
+        LoadCheck.Load load = latestLoads.get(worker + "/" + lost.key());
+        if (load != null) {
+          load.leaseLostNanos = lost.atNanos();
+        }
+        // Accept the lost lease as a reason for loading without a lease. If a worker is paused just
+        // after it acquires a lease, the lease can expire before the load starts.
+        unleasedLoadCauseTimes
+            .computeIfAbsent(worker, name -> new ArrayList<>())
+            .add(lost.atNanos());
+        counts.merge("leasesLost", 1L, Long::sum);
       }
-    } else if (message instanceof WorkerMessage.CanaryMissed miss) {
-      canaryMisses.add(new Interval(miss.startNanos(), miss.endNanos()));
-    } else if (message instanceof WorkerMessage.RegisterUpdate wrote) {
-      recordWrite(wrote);
-    } else if (message instanceof WorkerMessage.Done done) {
-      done.counts().forEach((what, n) -> counts.merge(what, n, Long::sum));
-    } else {
-      recordError(worker, message);
+      case WorkerMessage.Invalidating begins -> {
+        List<LoadCheck.Reason> all =
+            invalidations.computeIfAbsent(begins.key(), key -> new ArrayList<>());
+        pendingInvalidationIndexByWorker.put(worker, all.size());
+        all.add(new LoadCheck.Reason("invalidated", begins.atNanos(), Long.MAX_VALUE));
+      }
+      case WorkerMessage.Invalidated invalidated -> recordInvalidation(worker, invalidated);
+      case WorkerMessage.Stalled stall ->
+          stalls
+              .computeIfAbsent(worker, name -> new ArrayList<>())
+              .add(new Interval(stall.from(), stall.to()));
+      case WorkerMessage.Unprotected cause ->
+          unleasedLoadCauseTimes
+              .computeIfAbsent(worker, name -> new ArrayList<>())
+              .add(cause.atNanos());
+      case WorkerMessage.OutageServed served ->
+          outageReadTimes
+              .computeIfAbsent(worker + "/" + served.key(), key -> new TreeSet<>())
+              .add(served.atNanos());
+      case WorkerMessage.CanaryPut put -> {
+        if (put.acknowledged()) {
+          canaryPuts.add(new Interval(put.startNanos(), put.endNanos()));
+        } else {
+          failedCanaryPutPeriods.add(
+              new Interval(
+                  put.startNanos(), put.endNanos() + FAILED_PUT_INVALIDATION_WINDOW_NANOS));
+        }
+      }
+      case WorkerMessage.CanaryMissed miss ->
+          canaryMisses.add(new Interval(miss.startNanos(), miss.endNanos()));
+      case WorkerMessage.RegisterUpdate wrote -> recordWrite(wrote);
+      case WorkerMessage.Done done ->
+          done.counts().forEach((what, n) -> counts.merge(what, n, Long::sum));
+      default -> recordError(worker, message);
     }
   }
 

@@ -105,7 +105,7 @@ public final class SoakCommand implements Callable<Integer> {
     Logging.configure();
     System.exit(
         new CommandLine(new SoakCommand())
-            .setParameterExceptionHandler((error, unused) -> {
+            .setParameterExceptionHandler((error, _) -> {
               System.err.println(error.getMessage());
               System.err.println("See ./paddock soak --help");
               return CommandLine.ExitCode.USAGE;

@@ -41,7 +41,7 @@ final class SourceOfTruth {
 
   /** Counts a load and returns the key's current version, which starts at 1. */
   long load(int key) {
-    long unused = (long) LONG_VIEW.getAndAdd(bytes, (Parameters.KEY_COUNT + key) * Long.BYTES, 1L);
+    var _ = (long) LONG_VIEW.getAndAdd(bytes, (Parameters.KEY_COUNT + key) * Long.BYTES, 1L);
     return (long) LONG_VIEW.getVolatile(bytes, key * Long.BYTES) + 1;
   }
 

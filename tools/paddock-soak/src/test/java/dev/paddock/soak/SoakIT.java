@@ -25,7 +25,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs short soak tests with the packaged jar, which starts its own servers and workers. */
-@Tag("any-jdk")
 @Tag("full")
 @Tag("soak")
 final class SoakIT {

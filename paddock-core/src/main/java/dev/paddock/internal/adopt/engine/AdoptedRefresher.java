@@ -112,7 +112,7 @@ final class AdoptedRefresher implements EarlyRefresher {
     Claim claim = requester.requestLease(key, due, blocking, claimant, refresh);
     // Use a separate future, so that the schedule is updated before the caller sees the answer.
     CompletableFuture<Claim.Answer> answer = new CompletableFuture<>();
-    var unused =
+    var _ =
         claim
             .answer()
             .whenComplete((found, failure) -> {

@@ -133,7 +133,7 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   private void replayIfIncomplete(Change clear, Sender sender) {
-    var unused =
+    var _ =
         clear
             .deleter()
             .checkAfterClear()

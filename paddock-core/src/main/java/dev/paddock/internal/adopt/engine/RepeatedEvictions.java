@@ -161,7 +161,7 @@ final class RepeatedEvictions {
           batch.size() < BATCH_SIZE
               ? completedFuture(true)
               : new WriteAttempt(cache.engine(), whenWritesEnd.get()).whenSettled();
-      var unused = pause.thenRun(() -> continueOrEnd(false));
+      var _ = pause.thenRun(() -> continueOrEnd(false));
     }
   }
 

@@ -64,7 +64,7 @@ record WriteAttempt(
         CompletableFuture<?> next = commands.get(i);
         if (!next.isDone()) {
           int following = i + 1;
-          var unused =
+          var _ =
               new WriteAttempt(engine, next)
                   .whenSettled()
                   .whenComplete((ended, failure) -> {
@@ -99,7 +99,7 @@ record WriteAttempt(
     CompletableFuture<Boolean> settled = outcome.thenApply(result -> !Boolean.FALSE.equals(result));
     if (engine.isClosed()) {
       // Also end the wait when the engine stops, because the timer below may never fire.
-      var unused = engine.whenStopped().thenRun(() -> settled.complete(trustValueOnTimeout));
+      var _ = engine.whenStopped().thenRun(() -> settled.complete(trustValueOnTimeout));
     }
     if (settled.isDone()) {
       return settled;
@@ -108,7 +108,7 @@ record WriteAttempt(
     Environment.Timer timer =
         engine.schedule(
             () -> settled.complete(trustValueOnTimeout), Math.max(left, MIN_WAIT_NANOS));
-    var unused = settled.thenRun(timer::cancel);
+    var _ = settled.thenRun(timer::cancel);
     return settled;
   }
 }

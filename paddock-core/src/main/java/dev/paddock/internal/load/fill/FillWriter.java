@@ -108,7 +108,7 @@ public final class FillWriter {
   }
 
   private void releaseAfterFailedFill(FillRequest request, int retries) {
-    var unused =
+    var _ =
         release(request.key(), request.owner(), 0)
             .thenAccept(released -> {
               if (!released && retries > 0 && !engine.isClosed()) {
@@ -131,7 +131,7 @@ public final class FillWriter {
   public void release(StoreKey key, String owner, UnstoredOutcome ending) {
     long grace = graceMillis(leaseSizing.leaseMillis());
     pendingOutcomeReports.put(key, owner);
-    var unused =
+    var _ =
         release(
                 key,
                 () -> gateway.store().releaseAndTally(key, owner, grace, ending.counterIncrement))

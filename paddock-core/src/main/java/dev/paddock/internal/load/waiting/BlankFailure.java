@@ -39,7 +39,7 @@ public final class BlankFailure {
   private static final Comparator<Constructor<?>> BEST_CONSTRUCTOR_FIRST =
       Comparator.<Constructor<?>, Boolean>comparing(
               each -> !List.of(each.getParameterTypes()).contains(String.class))
-          .thenComparing(Constructor::getParameterCount);
+          .thenComparingInt(Constructor::getParameterCount);
 
   private interface Factory {
     Throwable create() throws ReflectiveOperationException;

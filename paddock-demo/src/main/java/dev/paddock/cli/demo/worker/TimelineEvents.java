@@ -18,39 +18,34 @@ final class TimelineEvents {
    * hits, and for loads, which {@link SimulatedDatabase} reports itself.
    */
   static WorkerMessage.@Nullable TimelineEvent of(CacheEvent event, long atMicros) {
-    if (event instanceof CacheEvent.LeaseGranted granted) {
-      return create(
-          event, atMicros, null, granted.degraded() ? "degraded" : "number " + granted.seq());
-    } else if (event instanceof CacheEvent.LeaseContended contended) {
-      return create(event, atMicros, null, contended.left().toMillis() + " ms left");
-    } else if (event instanceof CacheEvent.LeaseLost lost) {
-      return create(
-          event, atMicros, null, lost.outcome() == null ? "ran out" : lost.outcome().name());
-    } else if (event instanceof CacheEvent.LeaseEnded ended) {
-      return create(
-          event,
-          atMicros,
-          ended.held(),
-          ended.margin().compareTo(Duration.ZERO) > 0 ? "in time" : "no longer valid");
-    } else if (event instanceof CacheEvent.FillEnded fill) {
-      return create(
-          event, atMicros, null, fill.outcome() == null ? "UNKNOWN" : fill.outcome().name());
-    } else if (event instanceof CacheEvent.WaitEnded wait) {
-      return create(event, atMicros, wait.duration(), wait.end().name());
-    } else if (event instanceof CacheEvent.Degraded degraded) {
-      return create(event, atMicros, null, degraded.how().name());
-    } else if (event instanceof CacheEvent.StoreFailed failed) {
-      return create(event, atMicros, null, failed.operation());
-    } else if (event instanceof CacheEvent.NotStored not) {
-      return create(event, atMicros, null, not.reason());
-    } else if (event instanceof CacheEvent.Miss
-        || event instanceof CacheEvent.StaleServed
-        || event instanceof CacheEvent.SourceOverloaded
-        || event instanceof CacheEvent.LeaseRenewed
-        || event instanceof CacheEvent.OutageServed) {
-      return create(event, atMicros, null, null);
-    }
-    return null;
+    return switch (event) {
+      case CacheEvent.LeaseGranted granted ->
+          create(
+              event, atMicros, null, granted.degraded() ? "degraded" : "number " + granted.seq());
+      case CacheEvent.LeaseContended contended ->
+          create(event, atMicros, null, contended.left().toMillis() + " ms left");
+      case CacheEvent.LeaseLost lost ->
+          create(event, atMicros, null, lost.outcome() == null ? "ran out" : lost.outcome().name());
+      case CacheEvent.LeaseEnded ended ->
+          create(
+              event,
+              atMicros,
+              ended.held(),
+              ended.margin().compareTo(Duration.ZERO) > 0 ? "in time" : "no longer valid");
+      case CacheEvent.FillEnded fill ->
+          create(event, atMicros, null, fill.outcome() == null ? "UNKNOWN" : fill.outcome().name());
+      case CacheEvent.WaitEnded wait -> create(event, atMicros, wait.duration(), wait.end().name());
+      case CacheEvent.Degraded degraded -> create(event, atMicros, null, degraded.how().name());
+      case CacheEvent.StoreFailed failed -> create(event, atMicros, null, failed.operation());
+      case CacheEvent.NotStored not -> create(event, atMicros, null, not.reason());
+      case CacheEvent.Miss _,
+          CacheEvent.StaleServed _,
+          CacheEvent.SourceOverloaded _,
+          CacheEvent.LeaseRenewed _,
+          CacheEvent.OutageServed _ ->
+          create(event, atMicros, null, null);
+      default -> null;
+    };
   }
 
   private static WorkerMessage.TimelineEvent create(

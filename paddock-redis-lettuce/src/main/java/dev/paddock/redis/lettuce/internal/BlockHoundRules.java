@@ -21,9 +21,8 @@ public final class BlockHoundRules implements BlockHoundIntegration {
         .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
         // Allow randomLong to read /dev/urandom, which never blocks.
         .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "randomLong")
-        // Allow the brief locks that JDK executors take on their queues and worker sets.
+        // Allow the brief locks that the timer takes on its queue.
         .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "schedule")
-        .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "cancel")
-        .allowBlockingCallsInside("dev.paddock.internal.WorkerPool", "start");
+        .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "cancel");
   }
 }

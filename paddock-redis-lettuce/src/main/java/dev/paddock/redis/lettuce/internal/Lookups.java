@@ -42,7 +42,7 @@ final class Lookups {
   /** Returns resolvers for one connection, which pass its lookups on to the shared ones. */
   <A extends SocketAddress> AddressResolverGroup<?> track(AddressResolverGroup<A> shared) {
     return new AddressResolverGroup<A>() {
-      /** Skips Netty's cache, which would keep each connection's resolver until its thread ends. */
+      // Skips Netty's cache, which would keep each connection's resolver until its thread ends.
       @Override
       public AddressResolver<A> getResolver(EventExecutor thread) {
         return newResolver(thread);

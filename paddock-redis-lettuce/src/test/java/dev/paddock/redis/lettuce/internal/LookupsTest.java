@@ -70,7 +70,7 @@ final class LookupsTest {
 
   @AfterEach
   void endThread() {
-    var unused = io.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+    var _ = io.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 
   private Future<?> resolve(SocketAddress address) {
@@ -95,7 +95,7 @@ final class LookupsTest {
 
   @Test
   void close_leavesAResolverOpenThatTheApplicationMayShareBetweenThreads() {
-    var unused = resolve(NAME);
+    var _ = resolve(NAME);
     assertThat(queries.get(0).trySuccess(InetAddress.getLoopbackAddress())).isTrue();
 
     assertThat(lookups.close()).isCompleted();
@@ -127,7 +127,7 @@ final class LookupsTest {
 
   @Test
   void lookup_requestedByAnotherThread_runsOnTheIoThread() throws Exception {
-    var unused = lookups.track(new HeldResolvers()).getResolver(io).resolve(NAME);
+    var _ = lookups.track(new HeldResolvers()).getResolver(io).resolve(NAME);
 
     assertThat(io.inEventLoop(queryThread.get(1, TimeUnit.MINUTES))).isTrue();
   }

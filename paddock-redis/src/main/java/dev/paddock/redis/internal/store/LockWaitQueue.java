@@ -115,7 +115,7 @@ final class LockWaitQueue implements HintSubscription {
 
   /** Starts the timer unless it is running. If the timer fires too early, onTimer restarts it. */
   private void startTimer() {
-    if (wakeUpTimer == NO_TIMER) {
+    if (wakeUpTimer.equals(NO_TIMER)) {
       try {
         wakeUpTimer = environment.schedule(this::onTimer, wakeUpAtNanos - environment.nanoTime());
       } catch (RejectedExecutionException e) {

@@ -211,7 +211,7 @@ final class AdoptedLifecycleIT {
     HeldQuery unfinished = new HeldQuery(() -> "old");
     try (Instance leaving = new Instance(redis.port(), properties);
         Instance staying = new Instance(redis.port(), properties)) {
-      var unused = Library.later(() -> leaving.library.find("1", unfinished));
+      var _ = Library.later(() -> leaving.library.find("1", unfinished));
       unfinished.awaitRuns(1);
       var waiter = Library.later(() -> staying.library.find("1", () -> "new"));
       Instance.awaitWaiters(1, staying);
@@ -231,7 +231,7 @@ final class AdoptedLifecycleIT {
   void shutdown_whileRedisIsDown_doesNotWaitForInFlightLoads() {
     HeldQuery running = new HeldQuery(() -> "Tides");
     try (Instance app = new Instance(redis.port(), ADOPTED, "paddock.command-timeout=1s")) {
-      var unused = Library.later(() -> app.library.find("1", running));
+      var _ = Library.later(() -> app.library.find("1", running));
       running.awaitRuns(1);
       redis.kill();
       // With a one-hour limit, shutdown returns in time only if it notices that Redis is down.

@@ -91,6 +91,7 @@ final class MockedCachesIT {
     redis.close();
   }
 
+  @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
   private <T> T mock(Class<T> type) {
     return type.cast(
         Proxy.newProxyInstance(

@@ -53,7 +53,6 @@ import org.springframework.data.redis.core.StringRedisTemplate;
  * same pool. Meanwhile, cached calls wait and are interrupted, caches are cleared and Redis fails.
  */
 @Tag("ci")
-@Tag("any-jdk")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class BystanderIT {
   private static final long SEED = Long.getLong("paddock.bystander.seed", 1);
@@ -168,6 +167,7 @@ final class BystanderIT {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // Lettuce 6 has no alternative to reactive().
   void lettuceCommands_underTheListener_stillTimeOutCancelAndFireAndForget() {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app = new Instance(redis.port(), Instance.ADOPTED);
@@ -354,6 +354,6 @@ final class BystanderIT {
 
   /** Paddock's own calls may fail during a fault. Other tests cover them. */
   private static void ignoreFailure(Runnable call) {
-    var unused = catchThrowable(call::run);
+    var _ = catchThrowable(call::run);
   }
 }

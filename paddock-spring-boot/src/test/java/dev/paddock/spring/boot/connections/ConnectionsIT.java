@@ -141,7 +141,7 @@ final class ConnectionsIT {
       assertThat(slow.eventExecutorGroup().isShuttingDown()).isFalse();
       assertThat(theirs.sync().ping()).isEqualTo("PONG");
     } finally {
-      var unused = slow.shutdown();
+      var _ = slow.shutdown();
     }
     assertThat(channels)
         .as("theirs, and those of the cache and the lock")

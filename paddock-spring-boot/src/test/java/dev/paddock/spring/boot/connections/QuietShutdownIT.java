@@ -59,7 +59,7 @@ final class QuietShutdownIT implements NettyCustomizer {
     @Override
     public void close(ChannelHandlerContext context, ChannelPromise promise) {
       long delay = context.channel().isActive() && delayNextClose.getAndSet(false) ? 200 : 0;
-      var unused =
+      var _ =
           context.executor().schedule(() -> context.close(promise).isDone(), delay, MILLISECONDS);
     }
   }

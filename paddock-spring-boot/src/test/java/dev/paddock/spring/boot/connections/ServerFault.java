@@ -41,7 +41,7 @@ enum ServerFault {
     @Override
     void start(RedisServerProcess server) {
       super.start(server);
-      var unused =
+      var _ =
           Library.later(() -> {
             try (var connection = server.connect()) {
               return connection.command("EVAL", "while true do end", "0");

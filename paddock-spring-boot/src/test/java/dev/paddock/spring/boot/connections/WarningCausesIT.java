@@ -34,7 +34,7 @@ final class WarningCausesIT {
 
   /** Reads a key and ignores any exception, which only an adopted cache would throw. */
   private static void read(Instance app) {
-    var unused = catchThrowable(() -> app.library.find("1", () -> "book"));
+    var _ = catchThrowable(() -> app.library.find("1", () -> "book"));
   }
 
   /**

@@ -19,7 +19,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs saved and generated scenarios with and without Paddock, and checks both runs. */
-@Tag("any-jdk")
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class SchedulesIT {
   @Tag("ci")

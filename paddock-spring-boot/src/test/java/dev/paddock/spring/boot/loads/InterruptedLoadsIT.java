@@ -160,7 +160,7 @@ final class InterruptedLoadsIT {
       @SuppressWarnings("unchecked") // Spring's connections use byte arrays.
       var shared = (RedisAsyncCommands<byte[], byte[]>) connection.getNativeConnection();
       onMiss.set(() -> {
-        var unused = shared.blpop(0, "gate".getBytes(StandardCharsets.UTF_8));
+        var _ = shared.blpop(0, "gate".getBytes(StandardCharsets.UTF_8));
         Thread.currentThread().interrupt();
       });
 

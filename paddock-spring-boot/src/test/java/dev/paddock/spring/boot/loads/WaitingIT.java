@@ -240,7 +240,7 @@ final class WaitingIT {
       eventually(() -> {
         int waits = instance.waits();
         int runs = failing.runs();
-        var unused = later(() -> instance.library.find(id, failing));
+        var _ = later(() -> instance.library.find(id, failing));
         eventually(() -> instance.waits() > waits || failing.runs() > runs);
         if (instance.waits() == waits) {
           return runs > 0;

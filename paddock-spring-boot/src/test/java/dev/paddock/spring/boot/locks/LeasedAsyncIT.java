@@ -152,7 +152,7 @@ final class LeasedAsyncIT {
 
           // The lock is granted while the caller's callback is still handling the timeout.
           CompletableFuture<Integer> timedOut = jobs.hourlyStage(starts);
-          var unused = timedOut.whenComplete((value, error) -> env.run());
+          var _ = timedOut.whenComplete((value, error) -> env.run());
           timedOut.completeExceptionally(new TimeoutException());
 
           assertThat(env.await(jobs.hourlyStage(starts), LIMIT)).isEqualTo(1);

@@ -166,7 +166,7 @@ final class LeasedFutureContextTest {
     tenant.set("north");
     CompletableFuture<String> outer =
         exports.run(() -> {
-          var unused = exports.run(tenant::get);
+          var _ = exports.run(tenant::get);
           return tenant.get();
         });
 

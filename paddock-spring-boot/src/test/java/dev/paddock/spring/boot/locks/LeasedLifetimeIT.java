@@ -318,7 +318,7 @@ final class LeasedLifetimeIT {
       assertThatThrownBy(() ->
               jobs.blocking(() -> {
                 server.console().command("DEL", StoredForm.leaseKey("blocking"));
-                var unused = CurrentLease.get().orElseThrow().extendAsync();
+                var _ = CurrentLease.get().orElseThrow().extendAsync();
                 return new CountDownLatch(1).await(30, TimeUnit.SECONDS);
               }))
           .isInstanceOf(InterruptedException.class);

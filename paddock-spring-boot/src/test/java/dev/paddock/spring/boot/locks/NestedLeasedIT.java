@@ -182,7 +182,7 @@ final class NestedLeasedIT {
   private static boolean loseAndStop(Lease... held) {
     for (Lease lease : held) {
       server.console().command("DEL", StoredForm.leaseKey(lease.name()));
-      var unused = lease.extendAsync();
+      var _ = lease.extendAsync();
       assertThatThrownBy(new CountDownLatch(1)::await).isInstanceOf(InterruptedException.class);
     }
     Thread.currentThread().interrupt();

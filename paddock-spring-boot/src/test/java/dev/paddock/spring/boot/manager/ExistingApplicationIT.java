@@ -163,7 +163,7 @@ final class ExistingApplicationIT {
   void publishers_loadInTheContextOfTheirSubscriber_withoutItsTransaction() {
     with(methods -> {
       Context tenant = Context.of("tenant", "a");
-      var unused = methods.context(1);
+      var _ = methods.context(1);
       assertThat(
               methods
                   .context(1)

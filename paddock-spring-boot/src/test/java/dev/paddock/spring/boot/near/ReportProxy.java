@@ -39,7 +39,7 @@ final class ReportProxy implements AutoCloseable {
   }
 
   private static void runUntilClosed(Callable<?> task) {
-    var unused =
+    var _ =
         Library.<Object>later(() -> {
           try {
             return task.call();

@@ -32,7 +32,6 @@ import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /** A clear deletes every matching key and no other, on its first attempt and when replayed. */
 @Tag("ci")
-@Tag("any-jdk")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class ClearTopologiesIT {
   /** One hash tag for each shard. */

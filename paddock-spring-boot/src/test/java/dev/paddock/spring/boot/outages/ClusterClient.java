@@ -104,6 +104,7 @@ enum ClusterClient {
     }
   }
 
+  @SuppressWarnings("deprecation") // Lettuce 6 does not enable the triggers by default.
   private static ClusterClientOptions followingMovedSlots() {
     // By default, a redirect during a migration would suppress the next refresh for 30 seconds.
     var refresh =

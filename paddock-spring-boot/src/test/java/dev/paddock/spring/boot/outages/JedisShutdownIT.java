@@ -38,7 +38,6 @@ import redis.clients.jedis.Connection;
  * shard. Stopping the Jedis factory does not fail such a command, so it can still succeed.
  */
 @Tag("ci")
-@Tag("any-jdk")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class JedisShutdownIT {
   private static final String ID = "1";

@@ -50,7 +50,7 @@ final class LostReplyIT implements NettyCustomizer {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
       String type = lost.get();
-      var unused =
+      var _ =
           message instanceof RedisCommand<?, ?, ?> command
                   && command.getType().toString().equals(type)
                   && lost.compareAndSet(type, null)
@@ -87,7 +87,7 @@ final class LostReplyIT implements NettyCustomizer {
       test.accept(redis, app);
       assertThat(lost).hasValue(null);
     } finally {
-      var unused = resources.shutdown();
+      var _ = resources.shutdown();
     }
   }
 

@@ -42,7 +42,6 @@ import org.springframework.cloud.context.scope.refresh.RefreshScope;
  * silent shard than Paddock has threads. All cells run together, because they mostly wait.
  */
 @Tag("ci")
-@Tag("any-jdk")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class ShardBystandersIT {
   private static final int STUCK_CALLS = 24;
@@ -246,7 +245,7 @@ final class ShardBystandersIT {
 
     private void checkAdoptedCache() {
       boolean jedis = client == ClusterClient.JEDIS;
-      var unused = silenceShard();
+      var _ = silenceShard();
       healthy.forEach(this::assertCallWorks);
 
       RedisServerProcess shard = healthy.get(0);
@@ -274,7 +273,7 @@ final class ShardBystandersIT {
      * @return a future that completes when those later calls have ended
      */
     private CompletableFuture<?> silenceShard() {
-      var unused = callSilentShard(stuckWork);
+      var _ = callSilentShard(stuckWork);
       stuckWork.awaitRuns(STUCK_CALLS);
       ready = true;
       SILENCE.join();

@@ -37,7 +37,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests locks on borrowed connections while a Cluster's topology changes or cannot be read. */
 @Tag("ci")
-@Tag("any-jdk")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class ShardChangesIT {
@@ -86,7 +85,7 @@ final class ShardChangesIT {
 
   private void fillSharedPool(LeaseLock locks) {
     for (int i = 0; i < 40; i++) {
-      var unused = locks.tryAcquireAsync(nextNameOnLastShard(), HOUR);
+      var _ = locks.tryAcquireAsync(nextNameOnLastShard(), HOUR);
     }
     threads.awaitBusySharedPools(1);
   }

@@ -30,7 +30,6 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * never gives up on that primary, so it cannot notice the failover itself.
  */
 @Tag("ci")
-@Tag("any-jdk")
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class SilentPrimaryIT {
   private static final LeaseOptions HOUR = LeaseOptions.defaults().leaseTime(Duration.ofHours(1));
@@ -101,7 +100,7 @@ final class SilentPrimaryIT {
   private void failOver(Lease lease) {
     primary.pause();
     for (int i = 0; i < 40; i++) {
-      var unused = lease.extendAsync();
+      var _ = lease.extendAsync();
     }
     threads.awaitBusySharedPools(1);
     takeOver(replica);

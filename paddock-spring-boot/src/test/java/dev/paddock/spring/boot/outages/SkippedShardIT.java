@@ -25,7 +25,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** With Jedis, Spring's clear skips a dead primary of a Cluster and reports success. */
 @Tag("ci")
-@Tag("any-jdk")
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class SkippedShardIT {

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * image. Its bean definitions are generated and compiled first, with no class path scanning at run
  * time.
  */
-@Tag("any-jdk")
 @Tag("ci")
 final class AheadOfTimeIT {
   private static final String CLASS_PATH = System.getProperty("java.class.path");

@@ -122,7 +122,7 @@ final class StartupCallsIT {
     List<Object> direct = new CopyOnWriteArrayList<>();
     List<Object> heard = new CopyOnWriteArrayList<>();
     warmUpAside(menus -> {
-      var unused =
+      var _ =
           menus.get(
               "lunch",
               () -> {

@@ -169,7 +169,7 @@ final class PropertyBindingTest {
 
     bind(new SystemEnvironmentPropertySource("systemEnvironment", variables));
 
-    assertThat(variables).containsKey("PADDOCK_JDK21");
+    assertThat(variables).containsKey("PADDOCK_GRADLE");
     assertThat(log.getAll()).doesNotContain("has no effect");
   }
 

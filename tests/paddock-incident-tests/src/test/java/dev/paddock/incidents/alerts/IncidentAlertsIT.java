@@ -230,7 +230,7 @@ final class IncidentAlertsIT {
   }
 
   private static void hang(MonitoredApplication app, int requests, IntUnaryOperator key) {
-    var unused =
+    var _ =
         app.startRequests(
             requests, request -> app.blog().find(key.applyAsInt(request), app.heldResult::join));
     app.awaitTotal("paddock_load_overdue", requests);

@@ -60,7 +60,7 @@ public final class OrderWriter implements AutoCloseable {
   /** Stores the order under a new key, with a put or a miss. */
   public void write(boolean put) {
     lastKey++;
-    var unused = put ? service.save(lastKey, order) : service.find(lastKey, order);
+    var _ = put ? service.save(lastKey, order) : service.find(lastKey, order);
   }
 
   @Override

@@ -43,7 +43,7 @@ final class SocketReader implements StoringReader {
 
   @Override
   public void store(String key, byte[] value) {
-    Object unused =
+    var _ =
         threadConnection
             .get()
             .executeCommand(

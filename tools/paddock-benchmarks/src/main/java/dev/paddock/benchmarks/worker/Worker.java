@@ -96,37 +96,28 @@ final class Worker implements AutoCloseable {
 
   Reply execute(Request request) {
     try {
-      if (request instanceof Request.Hits hits) {
-        return measureHits(hits);
-      } else if (request instanceof Request.Burst burst) {
-        return measureBurst((AsyncReader) reader(burst.contender()), burst);
-      } else if (request instanceof Request.Fills fills) {
-        return measureFills(fills, reader(fills.contender())::read);
-      } else if (request instanceof Request.AbsentReads absences) {
-        Request.Fills reads = absences.reads();
-        return measureFills(reads, ((AnnotatedReader) reader(reads.contender()))::readAbsent);
-      } else if (request instanceof Request.Writes writes) {
-        return measureWrites(writes, (AnnotatedReader) reader(writes.contender()));
-      } else if (request instanceof Request.MixedCalls mixed) {
-        return runMix(mixed, (AnnotatedReader) reader(mixed.contender()));
-      } else if (request instanceof Request.Usage) {
-        return usage.total();
-      } else if (request instanceof Request.Clear clear) {
-        return clear((AnnotatedReader) reader(clear.contender()));
-      } else if (request instanceof Request.Herd herd) {
-        return measureHerd(herd);
-      } else if (request instanceof Request.InvalidateDuringLoad race) {
-        return invalidateDuringLoad(race);
-      } else if (request instanceof Request.MeasureHeap heap) {
-        return measureHeap(heap);
-      } else if (request instanceof Request.UncontendedLock uncontendedLock) {
-        return uncontendedLock(uncontendedLock);
-      } else if (request instanceof Request.ContendedLock contendedLock) {
-        return contendedLock(contendedLock);
-      } else if (request instanceof Request.Redlock majority) {
-        return measureRedlock(majority);
-      }
-      throw new IllegalArgumentException("unknown request: " + request);
+      return switch (request) {
+        case Request.Hits hits -> measureHits(hits);
+        case Request.Burst burst -> measureBurst((AsyncReader) reader(burst.contender()), burst);
+        case Request.Fills fills -> measureFills(fills, reader(fills.contender())::read);
+        case Request.AbsentReads absences -> {
+          Request.Fills reads = absences.reads();
+          yield measureFills(reads, ((AnnotatedReader) reader(reads.contender()))::readAbsent);
+        }
+        case Request.Writes writes ->
+            measureWrites(writes, (AnnotatedReader) reader(writes.contender()));
+        case Request.MixedCalls mixed -> runMix(mixed, (AnnotatedReader) reader(mixed.contender()));
+        case Request.Usage _ -> usage.total();
+        case Request.Clear clear -> clear((AnnotatedReader) reader(clear.contender()));
+        case Request.Herd herd -> measureHerd(herd);
+        case Request.InvalidateDuringLoad race -> invalidateDuringLoad(race);
+        case Request.MeasureHeap heap -> measureHeap(heap);
+        case Request.UncontendedLock uncontendedLock -> uncontendedLock(uncontendedLock);
+        case Request.ContendedLock contendedLock -> contendedLock(contendedLock);
+        case Request.Redlock majority -> measureRedlock(majority);
+        default -> throw new IllegalArgumentException("unknown request: " + request);
+      };
+
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return new Reply.Failed("interrupted");
@@ -381,7 +372,7 @@ final class Worker implements AutoCloseable {
 
   private static void awaitAtMost(CountDownLatch latch, long millis) {
     try {
-      boolean unused = latch.await(millis, TimeUnit.MILLISECONDS);
+      var _ = latch.await(millis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -494,7 +485,7 @@ final class Worker implements AutoCloseable {
     Loader<String, byte[]> loader = Loader.async(key -> CompletableFuture.completedFuture(value));
     for (int i = 0; i < count; i++) {
       open.acquire();
-      CompletableFuture<?> unused =
+      CompletableFuture<?> _ =
           cache
               .getAsync(prefix + i, loader)
               .whenComplete((read, error) -> {

@@ -30,7 +30,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Runs the benchmarks at their smallest size, with a real Redis and worker JVMs. */
-@Tag("any-jdk")
 @Tag("full")
 final class BenchmarkIT {
   private static final long LOAD_MILLIS = 200;

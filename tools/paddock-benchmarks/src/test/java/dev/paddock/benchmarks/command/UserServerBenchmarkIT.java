@@ -32,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that benchmarking a user's own server leaves its data unchanged. */
-@Tag("any-jdk")
 @Tag("full")
 final class UserServerBenchmarkIT {
   private static final String PASSWORD = "geheim-7f3a";

@@ -136,7 +136,7 @@ public final class ChangeLogWorld extends OutboxWorld {
                 return source.<@Nullable String>completeLater(pod, snapshot.value);
               });
         };
-    var unused = pod.call("get " + snapshot.value, pod.cache().getAsync(snapshot.row.key, loader));
+    var _ = pod.call("get " + snapshot.value, pod.cache().getAsync(snapshot.row.key, loader));
   }
 
   @Override
@@ -150,8 +150,7 @@ public final class ChangeLogWorld extends OutboxWorld {
     for (SourceRow row : source.rows) {
       String cached = readCachedValue(row);
       if (cached != null && uncheckedValues.contains(cached)) {
-        var unused =
-            pods.get(0).call("evict " + cached, pods.get(0).cache().invalidateAsync(row.key));
+        var _ = pods.get(0).call("evict " + cached, pods.get(0).cache().invalidateAsync(row.key));
         awaitAnswers();
       }
     }
@@ -205,7 +204,7 @@ public final class ChangeLogWorld extends OutboxWorld {
   private void checkSlowLog(SourceRow row) {
     Snapshot old = snapshot(pods.get(1), row);
     logSlowForWriter = true;
-    var unused = pods.get(0).call("deliver " + row.key, commit(row));
+    var _ = pods.get(0).call("deliver " + row.key, commit(row));
     pause(SHORT_PAUSE);
     if (loadAndCheckStored(old)) {
       reportViolation(Invariant.I30, old.value + " was stored during the delivery of its change");
@@ -217,7 +216,7 @@ public final class ChangeLogWorld extends OutboxWorld {
   private void checkOutage(SourceRow row) {
     Pod pod = pods.get(0);
     writerCutOff = true;
-    var unused = pod.call("deliver " + row.key, commit(row));
+    var _ = pod.call("deliver " + row.key, commit(row));
     awaitAnswers();
     if (!outbox(pod).isInOutage()) {
       reportViolation(Invariant.I32, pod.name + " lets the next writer wait in an outage too");

@@ -58,7 +58,7 @@ final class MarkerLifetimes {
   }
 
   private <T extends @Nullable Object> void await(Pod pod, String what, CompletableFuture<T> call) {
-    var unused = pod.call(what, call);
+    var _ = pod.call(what, call);
     world.awaitAnswers();
   }
 }

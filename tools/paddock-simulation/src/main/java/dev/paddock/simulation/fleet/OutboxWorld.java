@@ -148,7 +148,7 @@ public class OutboxWorld extends FleetWorld {
     CompletableFuture<Boolean> delivered = pod.call("deliver " + change, transaction.afterCommit());
     for (SourceRow row : change.rows()) {
       VersionOracle.WriteStart begun = row.oracle.beginWrite();
-      var unused =
+      var _ =
           delivered.thenAccept(confirmed -> {
             row.raiseOwnMinVersion(pod, begun, begun.version());
             if (confirmed) {

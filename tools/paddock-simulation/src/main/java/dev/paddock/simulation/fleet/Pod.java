@@ -92,7 +92,7 @@ public final class Pod {
             raw.close();
             machine.schedule(this::open, Duration.ofMillis(200).toNanos());
           } else {
-            machine.receive(() -> build((environment, unused) -> store));
+            machine.receive(() -> build((environment, _) -> store));
           }
         });
   }
@@ -142,7 +142,7 @@ public final class Pod {
   }
 
   void close() {
-    var unused = call("close", paddock().closeAsync());
+    var _ = call("close", paddock().closeAsync());
   }
 
   void kill() {

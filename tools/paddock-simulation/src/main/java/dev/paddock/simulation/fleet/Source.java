@@ -128,7 +128,7 @@ final class Source {
     long own = row.ownMinVersion(pod);
     long fleet = row.oracle.minVersion();
     String what = verb + " " + row.key;
-    var unused =
+    var _ =
         pod.call(what, answer)
             .thenAccept(value -> {
               if (value == null

@@ -16,7 +16,6 @@ import dev.paddock.simulation.world.World;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
 /** Performs the lock operations of a plan: acquire, write to the register, extend and release. */
 @SuppressWarnings("FutureReturnValueIgnored") // Callbacks check the results.
@@ -89,7 +88,7 @@ final class LeaseOperations {
       process.schedule(
           Duration.ofMillis(world.random.nextInt(1, 300)).toNanos(),
           () -> {
-            CompletionStage<?> unused = lease.extendAsync();
+            var _ = lease.extendAsync();
           });
     }
   }

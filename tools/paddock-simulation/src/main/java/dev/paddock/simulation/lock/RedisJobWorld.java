@@ -148,7 +148,7 @@ final class RedisJobWorld extends JobWorld {
 
   private void checkPlainCrash() {
     Duration leaseTime = limitedOptions(PLAIN_JOB).leaseTime();
-    var unused = call(instances.get(1), PLAIN_JOB, LONGEST_JOB);
+    var _ = call(instances.get(1), PLAIN_JOB, LONGEST_JOB);
     runUntil(leaseTime, () -> false);
     kill(1);
     // Allow for a renewal in transit, and for a slow clock on the server.

@@ -103,25 +103,23 @@ public final class RandomChoices {
     if (!any) {
       chances.putAll(BASE_OPTION_CHANCES);
     }
-    if (kind == WorldType.LIMIT) {
+    switch (kind) {
       // Never choose a random load limit, because LimitWorld configures its own.
-      chances.put("CacheBuilder.loadLimit", 0.0);
-    } else if (kind == WorldType.TRAFFIC) {
-      chances.put("Builder.commandTimeout", 0.5);
-    } else if (kind == WorldType.OPTIONS) {
-      chances.putAll(LOAD_OPTION_CHANCES);
-    } else if (kind == WorldType.TAGS) {
-      chances.putAll(TAG_OPTION_CHANCES);
-    } else if (kind == WorldType.EVICTION) {
-      chances.put("CacheBuilder.tagLag", 1.0);
-    } else if (kind == WorldType.REPLAY) {
-      chances.put("CacheBuilder.tagLag", 0.5);
-      chances.put("CacheBuilder.maxQueuedInvalidations", 0.5);
-    } else if (kind == WorldType.CHANGES) {
-      chances.put("CacheBuilder.tagLag", 0.5);
-      chances.put("Builder.commandTimeout", 0.5);
-    } else if (kind == WorldType.OUTBOX) {
-      chances.put("CacheBuilder.tagLag", 0.5);
+      case LIMIT -> chances.put("CacheBuilder.loadLimit", 0.0);
+      case TRAFFIC -> chances.put("Builder.commandTimeout", 0.5);
+      case OPTIONS -> chances.putAll(LOAD_OPTION_CHANCES);
+      case TAGS -> chances.putAll(TAG_OPTION_CHANCES);
+      case EVICTION -> chances.put("CacheBuilder.tagLag", 1.0);
+      case REPLAY -> {
+        chances.put("CacheBuilder.tagLag", 0.5);
+        chances.put("CacheBuilder.maxQueuedInvalidations", 0.5);
+      }
+      case CHANGES -> {
+        chances.put("CacheBuilder.tagLag", 0.5);
+        chances.put("Builder.commandTimeout", 0.5);
+      }
+      case OUTBOX -> chances.put("CacheBuilder.tagLag", 0.5);
+      default -> {}
     }
   }
 

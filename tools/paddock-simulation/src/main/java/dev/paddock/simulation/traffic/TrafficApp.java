@@ -172,7 +172,7 @@ final class TrafficApp {
       }
     } else {
       for (var step : transaction.rollbackSteps.values()) {
-        var unused = step.get();
+        var _ = step.get();
       }
     }
     fenced.thenRun(() -> {

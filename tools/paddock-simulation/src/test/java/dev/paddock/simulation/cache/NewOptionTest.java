@@ -25,7 +25,7 @@ final class NewOptionTest {
     for (long seed = 1; seed <= 60; seed++) {
       RandomChoices before = choices(seed);
       RandomChoices after = choices(seed);
-      var unused = new DrawnOptions(before, false);
+      var _ = new DrawnOptions(before, false);
 
       if (new DrawnOptions(after, false)
           .maybeSetNewOption(

@@ -28,7 +28,6 @@ final class LeaseWorldTest {
 
   /** A lock that is never granted would pass every safety check. */
   @Tag("full")
-  @Tag("any-jdk")
   @Test
   void redlockSimulation_fiftySeeds_grantTheLockOften() {
     int grants = 0;

@@ -36,7 +36,6 @@ final class MutationsTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @ParameterizedTest
   @MethodSource("mutations")
   void everyBugInjectedIntoTheProtocol_makesTheSimulationViolateAnInvariant(Mutation mutation)

@@ -71,7 +71,6 @@ final class SimulationTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @ParameterizedTest
   @EnumSource(WorldType.class)
   void simulation_moreFixedSeeds_keepsTheInvariants(WorldType kind) {
@@ -79,7 +78,6 @@ final class SimulationTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @Test
   void simulation_longRun_keepsTheInvariants() {
     Long seconds = Long.getLong("paddock.simulation.seconds");
@@ -110,7 +108,6 @@ final class SimulationTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @ParameterizedTest(name = "{0}, seed {1}: {3}")
   @CsvSource({
     "TRAFFIC, 175145818199, 5f9c6f9c, an evicted load waits for its commit",
@@ -187,7 +184,6 @@ final class SimulationTest {
 
   /** The excluded worlds have their own lists of faults. */
   @Tag("full")
-  @Tag("any-jdk")
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,

@@ -37,7 +37,6 @@ final class StalenessTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @Test
   void moreFixedSeeds_leaveNoMoreOldRowsOrLostUpdatesThanPlainSpring() {
     assertNoStaler(1_000);

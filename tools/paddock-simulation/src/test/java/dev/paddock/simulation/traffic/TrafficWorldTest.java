@@ -28,7 +28,6 @@ final class TrafficWorldTest {
   }
 
   @Tag("full")
-  @Tag("any-jdk")
   @ParameterizedTest
   @EnumSource(names = {"TRAFFIC", "DELETES", "UPDATES", "PERMITS"})
   void trafficSimulation_hundredSeeds_injectEveryKindOfFault(WorldType kind) {

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("full")
-@Tag("any-jdk")
 final class TypicalBoundsTest {
   /** If correct code failed on these seeds, every mutation would seem to be caught. */
   @Test

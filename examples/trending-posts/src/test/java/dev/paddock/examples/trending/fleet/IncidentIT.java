@@ -19,7 +19,6 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Tests the steps of {@link Incident} that do not depend on the machine's speed. */
-@Tag("any-jdk")
 @Tag("full")
 final class IncidentIT {
   private static final Duration LONG = Duration.ofMinutes(2);

@@ -28,7 +28,6 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests two application processes on real servers. One runs Spring's ahead-of-time code. */
-@Tag("any-jdk")
 @Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class TrendingPostsIT {

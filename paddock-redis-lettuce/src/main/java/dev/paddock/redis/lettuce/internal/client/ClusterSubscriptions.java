@@ -163,7 +163,7 @@ final class ClusterSubscriptions {
         listener,
         () -> single.connectPubSubAsync(ByteArrayCodec.INSTANCE, node.getUri()),
         () -> {
-          CompletableFuture<?> unused = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
+          var _ = single.shutdownAsync(0, 2, TimeUnit.SECONDS);
           // Refresh the topology, because a lost connection may be the only sign of a failover.
           topology.requestRefresh();
         });

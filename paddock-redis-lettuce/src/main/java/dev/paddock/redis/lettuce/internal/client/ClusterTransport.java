@@ -254,7 +254,7 @@ final class ClusterTransport
       if (ownedClient != null) {
         ownedClient.reconnect();
       } else {
-        var unused = nodeConnection.async().quit();
+        var _ = nodeConnection.async().quit();
       }
     }
   }

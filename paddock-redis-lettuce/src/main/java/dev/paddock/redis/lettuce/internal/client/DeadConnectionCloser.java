@@ -6,7 +6,6 @@ package dev.paddock.redis.lettuce.internal.client;
 
 import dev.paddock.spi.Environment;
 import io.netty.channel.ChannelDuplexHandler;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import java.io.IOException;
@@ -50,7 +49,7 @@ final class DeadConnectionCloser extends ChannelDuplexHandler {
     } else if (environment.nanoTime() - awaitingSinceNanos > silenceLimitNanos
         && context.channel().isActive()) {
       onServerSilent.accept(context.channel().remoteAddress());
-      ChannelFuture unused = context.close();
+      var _ = context.close();
     }
     super.write(context, message, promise);
   }
@@ -64,7 +63,7 @@ final class DeadConnectionCloser extends ChannelDuplexHandler {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) throws Exception {
     if (cause instanceof IOException) {
-      ChannelFuture unused = context.close();
+      var _ = context.close();
     } else {
       super.exceptionCaught(context, cause);
     }

@@ -75,7 +75,7 @@ final class LettuceSentinel implements SentinelWatch.SentinelClient {
           public void onRedisDisconnected(RedisChannelHandler<?, ?> lost) {
             // Close the connection to stop Lettuce's auto-reconnect. The next poll opens another.
             if (connection.compareAndSet(newConnection, null)) {
-              var unused = ConnectionUtils.close(newConnection);
+              var _ = ConnectionUtils.close(newConnection);
             }
           }
         });
@@ -95,7 +95,7 @@ final class LettuceSentinel implements SentinelWatch.SentinelClient {
   private void disconnect() {
     StatefulRedisConnection<byte[], byte[]> open = connection.getAndSet(null);
     if (open != null) {
-      var unused = ConnectionUtils.close(open);
+      var _ = ConnectionUtils.close(open);
     }
   }
 

@@ -15,7 +15,6 @@ import io.lettuce.core.RedisURI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Checks and connects the servers of a Redlock. */
@@ -56,7 +55,7 @@ public final class RedlockNodes {
     Runnable onClosed =
         () -> {
           if (open.decrementAndGet() == 0) {
-            CompletionStage<Void> unused = owned.shutdown();
+            var _ = owned.shutdown();
           }
         };
     List<RedlockNode> nodes = new ArrayList<>();

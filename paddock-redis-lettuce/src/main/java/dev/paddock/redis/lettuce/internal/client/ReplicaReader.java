@@ -73,7 +73,7 @@ final class ReplicaReader implements RedisCall.Owner {
             },
             timeoutNanos);
     RedisCall<T> call = command.apply(this);
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         call.whenComplete((value, failed) -> {
           timeout.cancel();
           if (failed == null) {

@@ -211,7 +211,7 @@ final class SentinelPrimary implements PrimaryConnection {
 
   private void closeConnection(StatefulRedisConnection<byte[], byte[]> connection) {
     if (openConnections.remove(connection)) {
-      var unused = ConnectionUtils.close(connection);
+      var _ = ConnectionUtils.close(connection);
     }
   }
 

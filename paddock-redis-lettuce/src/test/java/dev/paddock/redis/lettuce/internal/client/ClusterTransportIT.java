@@ -222,10 +222,10 @@ final class ClusterTransportIT {
     CompletableFuture<Void> closed = new CompletableFuture<>();
     var threads =
         new DefaultEventExecutorGroup(1) {
-          /** Holds back the task in which Lettuce handles the seed's reply. */
+          // Holds back the task in which Lettuce handles the seed's reply.
           @Override
           public void execute(Runnable task) {
-            var unused = closed.thenRun(() -> super.execute(task));
+            var _ = closed.thenRun(() -> super.execute(task));
           }
 
           @Override

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 /** Runs the lease store conformance suite on the oldest supported Redis. */
-@Tag("any-jdk")
 @Tag("full")
 final class LettuceRedis62LeaseStoreIT extends LeaseStoreTck {
   private static @Nullable RedisServerProcess server;

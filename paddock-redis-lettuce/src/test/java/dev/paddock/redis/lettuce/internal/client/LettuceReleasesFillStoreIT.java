@@ -21,7 +21,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The conformance suite on each supported server other than the bundled one. */
-@Tag("any-jdk")
 @Tag("full")
 @ParameterizedClass
 @EnumSource(names = "REDIS_7_0", mode = EnumSource.Mode.EXCLUDE)

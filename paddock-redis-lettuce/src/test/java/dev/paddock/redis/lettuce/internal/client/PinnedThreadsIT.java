@@ -5,7 +5,6 @@
 package dev.paddock.redis.lettuce.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
@@ -29,17 +28,12 @@ import jdk.jfr.consumer.RecordingStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledForJreRange;
-import org.junit.jupiter.api.condition.JRE;
 
 /**
  * Uses JFR to check that Paddock's blocking calls never pin a virtual thread to its carrier. As a
  * control, the test also pins a thread on purpose, which JFR must report.
  */
 @Timeout(120)
-@EnabledForJreRange(
-    min = JRE.JAVA_21,
-    disabledReason = "there are no virtual threads before Java 21")
 final class PinnedThreadsIT {
   private static final int KEYS = 4;
   private static final int CALLERS = 200;
@@ -101,7 +95,7 @@ final class PinnedThreadsIT {
     Queue<Thread> callers = new ConcurrentLinkedQueue<>();
     CountDownLatch finish = new CountDownLatch(1);
     int allLoads = loads.get() + KEYS;
-    ExecutorService threads = virtualThreads();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     try {
       List<Future<String>> answers = new ArrayList<>();
       for (int i = 0; i < CALLERS; i++) {
@@ -133,21 +127,11 @@ final class PinnedThreadsIT {
   }
 
   private static void pinOnPurpose() throws Exception {
-    ExecutorService threads = virtualThreads();
+    ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     try {
       assertThat(threads.submit(() -> Pinning.DONE).get(60, TimeUnit.SECONDS)).isEqualTo(1);
     } finally {
       threads.shutdownNow();
-    }
-  }
-
-  /** Creates a virtual-thread executor by reflection, because the tests compile for Java 17. */
-  private static ExecutorService virtualThreads() {
-    try {
-      return (ExecutorService)
-          Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    } catch (ReflectiveOperationException e) {
-      return fail("no virtual threads, although this is Java 21 or later", e);
     }
   }
 

@@ -58,7 +58,7 @@ final class PrimaryCheckTest {
   }
 
   private void sendAndForget() {
-    RedisCall<?> unused = send();
+    var _ = send();
   }
 
   private static void begin(PrimaryCheck check) {

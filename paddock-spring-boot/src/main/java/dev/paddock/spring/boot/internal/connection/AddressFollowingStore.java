@@ -59,6 +59,7 @@ final class AddressFollowingStore {
             (proxy, method, args) -> invoke(part, proxy, method, args)));
   }
 
+  @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
   private @Nullable Object invoke(
       Function<FillStore, ?> part, Object proxy, Method method, Object[] args) throws Throwable {
     return switch (method.getName()) {

@@ -67,6 +67,7 @@ final class CacheLoad {
   }
 
   /** Returns the loader's own result if this caller loaded the answer, and otherwise a copy. */
+  @SuppressWarnings("ReferenceEquality") // An equal value is not the same object.
   @Nullable Object originalOrCopy(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
   }

@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
-import dev.paddock.internal.loader.ThreadBoundLoader.WrongThreadException;
+import dev.paddock.internal.loader.ThreadBoundLoader.NeedsCallerThreadException;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.time.Duration;
@@ -113,7 +113,7 @@ final class PrefixGuard {
               + " because Paddock's executor computes another key prefix than the caller. Define a"
               + " TaskDecorator bean that carries the tenant to a cached method, even after its"
               + " request has ended");
-      throw new WrongThreadException();
+      throw new NeedsCallerThreadException();
     }
 
     private boolean computesCallersPrefix() {

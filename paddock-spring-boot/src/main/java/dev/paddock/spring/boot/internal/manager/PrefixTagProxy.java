@@ -38,6 +38,7 @@ final class PrefixTagProxy implements InvocationHandler {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // A proxy equals only itself.
   public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments)
       throws Throwable {
     Object[] args = arguments == null ? new Object[0] : arguments;

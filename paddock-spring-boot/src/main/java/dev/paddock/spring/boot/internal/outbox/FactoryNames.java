@@ -53,6 +53,7 @@ final class FactoryNames {
     return Set.of(real).equals(realNamesByReportedName.get(reported)) ? reported : real;
   }
 
+  @SuppressWarnings("ReferenceEquality") // Compares beans by identity.
   private @Nullable String beanName(RedisConnectionFactory factory) {
     for (String name : beans.getBeanNamesForType(RedisConnectionFactory.class, false, false)) {
       if (beans.containsSingleton(name)

@@ -74,6 +74,7 @@ public final class CommitWatch {
   }
 
   /** Watches the transaction if the call began it, and returns the action that settles it. */
+  @SuppressWarnings("ReferenceEquality") // Compares transactions by identity.
   private static Runnable register(ContextView context) {
     CommitWatch watch = context.getOrDefault(CommitWatch.class, null);
     Set<TransactionSynchronization> transaction = readWriteTransaction(context);

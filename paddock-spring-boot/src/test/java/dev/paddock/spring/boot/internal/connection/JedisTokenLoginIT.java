@@ -85,6 +85,7 @@ final class JedisTokenLoginIT {
     until(() -> server.console().text("CLUSTER", "INFO").contains("cluster_state:ok"));
   }
 
+  @SuppressWarnings("deprecation") // Spring Boot 3.5 has no alternative to customize().
   private void connect(RedisProtocol protocol) {
     factory =
         new JedisConnectionFactory(

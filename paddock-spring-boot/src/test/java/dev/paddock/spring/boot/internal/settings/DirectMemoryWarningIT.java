@@ -33,7 +33,6 @@ final class DirectMemoryWarningIT {
   }
 
   @Tag("ci")
-  @Tag("any-jdk")
   @ParameterizedTest
   @ValueSource(strings = {Instance.ADOPTED, "paddock.enabled=true"})
   void startup_withTheLimitOfABuildpackImage_warnsOnce(String property, @TempDir Path folder)

@@ -103,7 +103,7 @@ final class ZipfFleet implements AutoCloseable {
           lastLoads.put(key, new Load(System.nanoTime(), isCached(key)));
           return value;
         };
-    var unused =
+    var _ =
         secondMethod
             ? instance.readViaSecondMethod("key-" + key, source)
             : instance.read("key-" + key, source);
