@@ -90,10 +90,17 @@ final class PropertyBindingTest {
   void yamlSectionWithoutSettings_keepsThoseOfAnotherSource() {
     PaddockProperties bound =
         bind(
-            file(Map.of("paddock.caches.posts", "")),
-            new MapPropertySource("other", Map.of("paddock.caches.posts.jitter", "0.2")));
+            file(Map.of("paddock.caches.posts", "", "paddock.defaults", "", "paddock.leases", "")),
+            new MapPropertySource(
+                "other",
+                Map.of(
+                    "paddock.caches.posts.jitter", "0.2",
+                    "paddock.defaults.jitter", "0.3",
+                    "paddock.leases.name-prefix", "shop")));
 
     assertThat(bound.getCaches().get("posts").getJitter()).isEqualTo(0.2);
+    assertThat(bound.getDefaults().getJitter()).isEqualTo(0.3);
+    assertThat(bound.getLeases().getNamePrefix()).isEqualTo("shop");
   }
 
   @ParameterizedTest
