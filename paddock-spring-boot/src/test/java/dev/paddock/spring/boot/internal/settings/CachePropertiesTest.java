@@ -42,11 +42,12 @@ final class CachePropertiesTest {
   private static final Map<Class<?>, List<?>> SAMPLES =
       Map.of(
           Boolean.class, List.of(true, false),
-          Integer.class, List.of(7),
-          Long.class, List.of(7L),
-          Double.class, List.of(0.25),
+          Integer.class, List.of(7, 7000),
+          Long.class, List.of(7L, 7000L),
+          Double.class, List.of(0.25, 7.0),
           String.class, List.of("sample"),
-          Duration.class, List.of(Duration.ofSeconds(7)),
+          Duration.class,
+              List.of(Duration.ofSeconds(7), Duration.ofMillis(7), Duration.ofMinutes(7)),
           DataSize.class, List.of(DataSize.ofKilobytes(7)),
           List.class, List.of(List.of()));
 
@@ -163,6 +164,7 @@ final class CachePropertiesTest {
   @SuppressWarnings("unchecked") // The cache is never built, so its codec does not matter.
   private static boolean changesBuilder(String name, Kind kind, boolean asDefault)
       throws Exception {
+    boolean accepted = false;
     for (Object value : samples(name)) {
       PaddockProperties properties = new PaddockProperties();
       NamedCacheSettings named = new NamedCacheSettings();
@@ -172,16 +174,22 @@ final class CachePropertiesTest {
           memory.paddock().cache("posts", (Codec<Object>) (Codec<?>) Codecs.string());
       List<Object> before = fieldsOf(builder);
 
-      if (kind == Kind.OWN) {
-        CacheOptions.applyToBuilder("posts", properties, builder);
-      } else {
-        CacheOptions.applyToAdoptedBuilder("posts", properties, builder, Set.of());
+      try {
+        if (kind == Kind.OWN) {
+          CacheOptions.applyToBuilder("posts", properties, builder);
+        } else {
+          CacheOptions.applyToAdoptedBuilder("posts", properties, builder, Set.of());
+        }
+      } catch (InvalidPropertyException outOfRange) {
+        continue;
       }
+      accepted = true;
 
       if (!fieldsOf(builder).equals(before)) {
         return true;
       }
     }
+    assertThat(accepted).as("%s accepts one of the samples %s", name, samples(name)).isTrue();
     return false;
   }
 
