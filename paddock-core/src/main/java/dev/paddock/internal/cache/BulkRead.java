@@ -24,6 +24,7 @@ import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.call.BlockingCall;
 import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.load.call.LoadStack;
+import dev.paddock.internal.loader.UnsharedLoader;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
@@ -56,8 +57,8 @@ final class BulkRead<K, V> {
 
   private final Set<StoreKey> keysOfEnclosingLoads = new LinkedHashSet<>();
 
-  /** The keys that a blocking caller has just evicted. */
-  private final Set<StoreKey> evictedByCaller = new HashSet<>();
+  /** The keys that a blocking caller has just evicted, or may have changed in a transaction. */
+  private final Set<StoreKey> keysToLoadAlone = new HashSet<>();
 
   private final EngineContext engine;
   private final CallOptions<K, V> options;
@@ -119,8 +120,10 @@ final class BulkRead<K, V> {
         .forEach(keysOfEnclosingLoads::add);
     if (blocking) {
       distinctKeys.stream()
-          .filter(key -> readPath.flights.ownEvictions.cover(key.bytes(), options.tags()))
-          .forEach(evictedByCaller::add);
+          .filter(key ->
+              loader instanceof UnsharedLoader
+                  || readPath.flights.ownEvictions.cover(key.bytes(), options.tags()))
+          .forEach(keysToLoadAlone::add);
     }
     CallerContext context = CallerContext.capture(cache.config().taskDecorator());
     this.foregroundLoad =
@@ -166,7 +169,7 @@ final class BulkRead<K, V> {
       K key = requireNonNull(userKeys.get(storeKey));
       BulkKeyCall<K, V> call = new BulkKeyCall<>(this, key, storeKey, foregroundLoad, options, now);
       call.setNesting(calledFromBulkLoader, keysOfEnclosingLoads.contains(storeKey));
-      call.setFollowsOwnEviction(evictedByCaller.contains(storeKey));
+      call.setLoadsAlone(keysToLoadAlone.contains(storeKey));
       calls.put(storeKey, call);
       chunk.add(call);
     }

@@ -25,7 +25,8 @@ import org.springframework.context.ApplicationContextAware;
  *
  * <p><b>Transactions.</b> Writes normally wait for the commit. A {@code beforeInvocation} eviction,
  * {@code evictIfPresent} and {@code invalidate} act immediately, and again after the commit. {@code
- * putIfAbsent} acts immediately.
+ * putIfAbsent} acts immediately. So do writes through the native cache, whose invalidations a
+ * commit repeats, and whose stored values a rollback removes.
  *
  * <p><b>Keys.</b> If a method has several arguments and one of them cannot be part of a key, such
  * as a lambda, every call is a miss. Leave that argument out with the annotation's {@code key}. A

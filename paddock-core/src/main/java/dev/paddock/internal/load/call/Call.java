@@ -55,7 +55,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   private CallerContext context = CallerContext.NONE;
   private boolean fromBulkLoader;
   private boolean bypassesCache;
-  private boolean followsOwnEviction;
+  private boolean loadsAlone;
 
   private @Nullable StoredEntry tagCheckedEntry;
   private @Nullable StoredEntry staleFallback;
@@ -148,18 +148,16 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return loader instanceof ThreadBoundLoader<K, V> bound && bound.needsCallerThread();
   }
 
-  public void setFollowsOwnEviction(boolean followsOwnEviction) {
-    this.followsOwnEviction = followsOwnEviction;
+  public void setLoadsAlone(boolean loadsAlone) {
+    this.loadsAlone = loadsAlone;
   }
 
   /**
-   * Returns whether the caller may see another row than other callers, and so shares no load. Only
-   * a claim's transaction counts, because Paddock's own manager keeps such a load from the engine.
+   * Returns whether the caller may see another row than other callers, and so shares no load. It
+   * has then just evicted the key, or is in a transaction that may write.
    */
   public boolean mayHaveUncommittedChange() {
-    return this instanceof ClaimCall
-        ? claimant.mayWrite()
-        : followsOwnEviction && !isConditionalPut();
+    return this instanceof ClaimCall ? claimant.mayWrite() : loadsAlone && !isConditionalPut();
   }
 
   /** Returns when the application's call began, including any earlier attempts. */

@@ -40,7 +40,7 @@ public final class EvictingCallers {
       AsyncCall<String, String> call =
           new AsyncCall<>(
               key, storeKey, loader, options, machine.nanoTime(), false, machine.executor());
-      call.setFollowsOwnEviction(true);
+      call.setLoadsAlone(true);
       start.invoke(readPath.get(cache), call);
       return call.resultFuture();
     } catch (ReflectiveOperationException e) {

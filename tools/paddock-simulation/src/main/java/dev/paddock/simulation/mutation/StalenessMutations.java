@@ -48,7 +48,7 @@ final class StalenessMutations {
             "evicting-caller-shares",
             "a thread that has just evicted a key takes another caller's load",
             ENGINE + "load/call/Call.java",
-            "followsOwnEviction && !isConditionalPut()",
+            "loadsAlone && !isConditionalPut()",
             "false"));
   }
 }
