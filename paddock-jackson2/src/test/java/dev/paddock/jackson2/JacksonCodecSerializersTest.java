@@ -79,7 +79,7 @@ final class JacksonCodecSerializersTest {
       case Boolean flag -> flag ? 1 : 0;
       case Level level -> level == Level.LOW ? 1 : 2;
       case List<?> ids -> ids.stream().map(Object::toString).toList();
-      default -> "";
+      case null, default -> "";
     };
   }
 

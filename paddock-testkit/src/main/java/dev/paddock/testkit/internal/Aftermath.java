@@ -13,10 +13,13 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -57,7 +60,21 @@ public final class Aftermath implements AutoCloseable {
 
   /** Watches the whole JVM. */
   public static Aftermath ofJvm() {
+    startPollers();
     return new Aftermath(thread -> true, Aftermath::openDescriptors);
+  }
+
+  /** The JVM opens descriptors for good when a virtual thread first waits for a socket. */
+  private static void startPollers() {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var _ =
+          threads.submit(() -> {
+            try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+              socket.setSoTimeout(1);
+              return socket.accept();
+            }
+          });
+    }
   }
 
   /** Watches only the current thread's group and the given sockets, for concurrent incidents. */

@@ -53,7 +53,8 @@ public final class DatabaseProcess {
         server.mySqlCommand(
             installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
     server.startAndAwaitReady(
-        server.mySqlServerCommand(program), "jdbc:mariadb://127.0.0.1:%d/mysql?user=root");
+        server.mySqlServerCommand(program),
+        "jdbc:mariadb://127.0.0.1:%d/mysql?user=root&sslMode=disable");
     return server;
   }
 

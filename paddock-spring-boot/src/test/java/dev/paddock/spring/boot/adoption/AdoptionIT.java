@@ -29,6 +29,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
+import dev.paddock.spring.boot.fixture.PooledJedis;
 import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
@@ -674,7 +675,7 @@ final class AdoptionIT {
       String nodes = "spring.data.redis.sentinel.nodes=" + group.addresses();
       String database = "spring.data.redis.database=2";
       try (Instance lettuce = start(ADOPTED, master, nodes, database);
-          Instance jedis = start(ADOPTED, master, nodes, database, JEDIS)) {
+          Instance jedis = start(ADOPTED, master, nodes, database, JEDIS, PooledJedis.PROPERTY)) {
         assertProtected(lettuce, jedis);
         group.awaitSync();
         group.awaitNewPrimary(group.killPrimary());

@@ -16,6 +16,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
+import dev.paddock.spring.boot.fixture.PooledJedis;
 import dev.paddock.spring.boot.internal.connection.Interception;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
@@ -63,7 +64,6 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 @Tag("ci")
 final class InterceptionIT {
   private static final Duration TTL = Duration.ofMinutes(10);
-  private static final String JEDIS = "spring.data.redis.client-type=jedis";
   private static final ThreadLocal<Integer> TENANT = ThreadLocal.withInitial(() -> 0);
   private static RedisServerProcess redis;
   private static Instance plain;
@@ -120,6 +120,15 @@ final class InterceptionIT {
     redis.close();
   }
 
+  private static Instance startOnJedis(MethodInterceptor advice) {
+    return new Instance(
+        redis.port(),
+        advised(advice),
+        Instance.ADOPTED,
+        "spring.data.redis.client-type=jedis",
+        PooledJedis.PROPERTY);
+  }
+
   private static Consumer<AnnotationConfigApplicationContext> advised(MethodInterceptor advice) {
     BeanPostProcessor processor =
         new BeanPostProcessor() {
@@ -169,8 +178,7 @@ final class InterceptionIT {
 
   @Test
   void tenantRoutingAopAdviceOnTheFactory_keepsTenantsApart_andWarnsOnce(CapturedOutput output) {
-    try (Instance app =
-        new Instance(redis.port(), advised(new SelectsDatabase()), Instance.ADOPTED, JEDIS)) {
+    try (Instance app = startOnJedis(new SelectsDatabase())) {
       CacheAside<String, String> aside = aside(app, template(app));
       assertKeepsTenantsApart(app, query -> app.library.find("1", query));
       assertKeepsTenantsApart(app, query -> aside.get("menu", TTL, query::get));
@@ -191,7 +199,7 @@ final class InterceptionIT {
           }
           return call.proceed();
         };
-    try (Instance app = new Instance(redis.port(), advised(oneIsDown), Instance.ADOPTED, JEDIS)) {
+    try (Instance app = startOnJedis(oneIsDown)) {
       app.library.save("kept", "saved");
       assertThatThrownBy(as(1, () -> app.cache("books").evictIfPresent("kept"))::join)
           .hasRootCauseMessage("down");
@@ -210,8 +218,7 @@ final class InterceptionIT {
           }
           return new SelectsDatabase().invoke(call);
         };
-    try (Instance app =
-        new Instance(redis.port(), advised(defaultStalls), Instance.ADOPTED, JEDIS)) {
+    try (Instance app = startOnJedis(defaultStalls)) {
       as(4, () -> app.library.save("1", "saved")).join();
       stall.set(new CompletableFuture<>());
       try {
@@ -234,7 +241,7 @@ final class InterceptionIT {
           }
           return new SelectsDatabase().invoke(call);
         };
-    try (Instance app = new Instance(redis.port(), advised(strict), Instance.ADOPTED, JEDIS)) {
+    try (Instance app = startOnJedis(strict)) {
       Cache books = app.cache("books");
       CacheAside<String, String> aside = aside(app, template(app));
       TENANT.set(3);

@@ -25,6 +25,7 @@ import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.FaultProxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -46,13 +47,16 @@ import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.test.util.ReflectionTestUtils;
-import redis.clients.jedis.JedisCluster;
+import org.springframework.util.ClassUtils;
+import redis.clients.jedis.DefaultJedisClientConfig;
 
 /** Locks on the application's own connections, which Paddock uses with Jedis and old Lettuce. */
 @Tag("ci")
 @Timeout(120)
 final class BorrowedLockConnectionIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final boolean IS_JEDIS_8 =
+      ClassUtils.hasMethod(DefaultJedisClientConfig.Builder.class, "serverDefaultProtocol");
   private static final int POOL_SIZE = 64;
   private static final LeaseOptions HOUR = LeaseOptions.defaults().leaseTime(Duration.ofHours(1));
 
@@ -115,7 +119,8 @@ final class BorrowedLockConnectionIT {
         server.console().command("CLIENT", "KILL", "TYPE", "normal");
 
         assertThat(Stream.generate(lease::extend).limit(2)).endsWith(ExtensionOutcome.EXTENDED);
-        assertThat(unknown).containsExactly(true);
+        // Jedis 8 replaces a dead connection at once, so its Cluster client's own retry succeeds.
+        assertThat(unknown).isEqualTo(cluster && IS_JEDIS_8 ? List.of() : List.of(true));
       } finally {
         factory.destroy();
       }
@@ -176,19 +181,27 @@ final class BorrowedLockConnectionIT {
     return factory;
   }
 
-  @SuppressWarnings("deprecation") // Spring Data Redis uses JedisCluster before 4.1.
   private static GenericObjectPool<?> fillPool(JedisConnectionFactory factory) throws Exception {
-    GenericObjectPool<?> pool;
-    try (RedisConnection connection = factory.getConnection()) {
-      pool =
-          connection.getNativeConnection() instanceof JedisCluster cluster
-              ? cluster.getClusterNodes().values().iterator().next()
-              : (GenericObjectPool<?>) ReflectionTestUtils.getField(factory, "pool");
-    }
+    GenericObjectPool<?> pool = poolOf(factory);
     pool.setMaxTotal(POOL_SIZE);
     pool.setMaxIdle(POOL_SIZE);
     pool.addObjects(POOL_SIZE);
     return pool;
+  }
+
+  /** Uses reflection, because Spring Data Redis 4.1 changed the types of its clients. */
+  private static GenericObjectPool<?> poolOf(JedisConnectionFactory factory) {
+    if (factory.isRedisClusterAware()) {
+      try (RedisConnection connection = factory.getConnection()) {
+        Map<?, GenericObjectPool<?>> nodes =
+            ReflectionTestUtils.invokeMethod(connection.getNativeConnection(), "getClusterNodes");
+        return nodes.values().iterator().next();
+      }
+    }
+    return ReflectionTestUtils.getField(factory, "pool") instanceof GenericObjectPool<?> pool
+        ? pool
+        : ReflectionTestUtils.invokeMethod(
+            ReflectionTestUtils.getField(factory, "redisClient"), "getPool");
   }
 
   private static void formCluster(RedisServerProcess server, FaultProxy proxy) {
