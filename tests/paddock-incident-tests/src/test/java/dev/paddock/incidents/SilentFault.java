@@ -104,10 +104,12 @@ final class SilentFault {
     // An abandoned lock is free one lease time after the loss, and the store may choose that time.
     Duration leaseTime = Collections.max(List.of(LEASE_TIME, started.join().remaining()));
     boolean onRedis = store.kind() == RelayedStore.Kind.REDIS;
-    if (onRedis) {
-      // Wait for two, because the relay counts a command before it passes it on.
+    if (onRedis || store.kind() == RelayedStore.Kind.ETCD) {
+      // A renewal makes Redis remember the holder. On etcd, the first one loads many classes, which
+      // can take longer than the lease. Wait for two commands, because the relay counts a command
+      // before it passes it on.
       long sent = store.commands(id);
-      eventually("a renewal makes Redis remember the holder", () -> store.commands(id) > sent + 1);
+      eventually("the lease is renewed", () -> store.commands(id) > sent + 1);
     }
     store.silence();
     eventually("the lease is lost", () -> !started.join().isValid());
