@@ -179,13 +179,11 @@ final class ReleasedNamesTest {
 
   private static List<Fact> meters(Map<String, Map<String, Set<String>>> meters) {
     List<Fact> facts = new ArrayList<>();
-    meters.forEach(
-        (meter, tags) ->
-            tags.forEach(
-                (tag, values) -> {
-                  facts.add(new Fact(meter, tag));
-                  values.forEach(value -> facts.add(new Fact(meter, tag + "=" + value)));
-                }));
+    meters.forEach((meter, tags) ->
+        tags.forEach((tag, values) -> {
+          facts.add(new Fact(meter, tag));
+          values.forEach(value -> facts.add(new Fact(meter, tag + "=" + value)));
+        }));
     return facts;
   }
 
@@ -196,16 +194,15 @@ final class ReleasedNamesTest {
     List<Fact> breaks = new ArrayList<>();
     Map<String, List<String>> documented = released.commands();
     documented.keySet().removeIf(command -> !words.containsAll(List.of(command.split(" "))));
-    documented.forEach(
-        (command, flags) -> {
-          if (existing.containsKey(command)) {
-            flags.stream()
-                .filter(flag -> words.contains(flag) && !existing.get(command).contains(flag))
-                .forEach(flag -> breaks.add(new Fact(flag, "flag of " + command)));
-          } else {
-            breaks.add(new Fact(command, "command"));
-          }
-        });
+    documented.forEach((command, flags) -> {
+      if (existing.containsKey(command)) {
+        flags.stream()
+            .filter(flag -> words.contains(flag) && !existing.get(command).contains(flag))
+            .forEach(flag -> breaks.add(new Fact(flag, "flag of " + command)));
+      } else {
+        breaks.add(new Fact(command, "command"));
+      }
+    });
     assertThat(documented.get("doctor")).contains("--redis");
     assertAnnounced(breaks.stream());
   }
@@ -234,17 +231,16 @@ final class ReleasedNamesTest {
               "spring.cache.type=redis",
               "spring.data.redis.url=" + redis.uri(),
               "management.endpoints.web.exposure.include=paddock")
-          .run(
-              context -> {
-                Cache posts = context.getBean(CacheManager.class).getCache("posts");
-                posts.get("1", () -> "loaded");
-                // Only a put after a miss adds unprotectedLoads.
-                posts.get("2");
-                posts.put("2", "put");
-                var report =
-                    (Map<?, ?>) context.getBean(PaddockEndpoint.class).one("posts").get("report");
-                assertKept(facts("figure", figures), facts("figure", report.keySet()));
-              });
+          .run(context -> {
+            Cache posts = context.getBean(CacheManager.class).getCache("posts");
+            posts.get("1", () -> "loaded");
+            // Only a put after a miss adds unprotectedLoads.
+            posts.get("2");
+            posts.put("2", "put");
+            var report =
+                (Map<?, ?>) context.getBean(PaddockEndpoint.class).one("posts").get("report");
+            assertKept(facts("figure", figures), facts("figure", report.keySet()));
+          });
     }
   }
 

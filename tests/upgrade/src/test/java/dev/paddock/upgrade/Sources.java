@@ -133,10 +133,8 @@ final class Sources {
    */
   private List<? extends Element> members(TypeElement type) {
     return elements.getAllMembers(type).stream()
-        .filter(
-            member ->
-                isVisible(member)
-                    && member.getEnclosingElement().toString().startsWith("dev.paddock."))
+        .filter(member ->
+            isVisible(member) && member.getEnclosingElement().toString().startsWith("dev.paddock."))
         .filter(member -> !(member instanceof TypeElement))
         .filter(member -> !member.toString().matches("toString\\(\\)|hashCode\\(\\)|equals\\(.*"))
         .toList();
