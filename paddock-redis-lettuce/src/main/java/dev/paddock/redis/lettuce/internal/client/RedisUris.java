@@ -15,6 +15,7 @@ import dev.paddock.spi.StoreOptions;
 import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.StaticCredentialsProvider;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -54,14 +55,14 @@ public final class RedisUris {
         .toList();
   }
 
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   private static RedisURI.Builder builderWithSettings(RedisAddress address) {
     LettuceVersion.requireSupported();
     RedisURI.Builder uri = applyTls(RedisURI.builder(), address).withDatabase(address.database());
     String password = address.password();
-    if (password != null && address.user() != null) {
-      uri.withAuthentication(address.user(), password);
-    } else if (password != null) {
-      uri.withPassword(password.toCharArray());
+    if (password != null) {
+      // With Lettuce 7's own provider, each handshake would need a thread of the common pool.
+      uri.withAuthentication(new StaticCredentialsProvider(address.user(), password.toCharArray()));
     }
     address
         .parameters()

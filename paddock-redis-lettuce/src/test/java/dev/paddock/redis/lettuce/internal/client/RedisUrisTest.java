@@ -16,6 +16,7 @@ import dev.paddock.redis.lettuce.LettuceStoreProvider;
 import io.lettuce.core.RedisCredentials;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.StaticCredentialsProvider;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -57,6 +58,15 @@ final class RedisUrisTest {
   @Test
   void uri_tlsWithoutVerifyPeer_verifiesFully() {
     assertThat(RedisUris.parse("rediss://localhost").getVerifyMode()).isEqualTo(SslVerifyMode.FULL);
+  }
+
+  /** Otherwise a busy common pool would hold up each handshake. */
+  @Test
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 has no alternative.
+  void uri_withAPassword_hasItsLoginAtHand_alsoAsACopy() {
+    RedisURI copy = RedisUris.validatedCopy(RedisUris.parse("redis://app:hunter22@localhost"));
+
+    assertThat(copy.getCredentialsProvider()).isInstanceOf(StaticCredentialsProvider.class);
   }
 
   @Test
