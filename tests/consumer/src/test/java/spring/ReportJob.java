@@ -4,6 +4,8 @@
  */
 package spring;
 
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.Leased;
 import org.springframework.boot.CommandLineRunner;
 import org.springframework.context.annotation.Bean;
@@ -15,9 +17,17 @@ import org.springframework.stereotype.Component;
 class ReportJob {
   @Component
   static class Reports {
+    private final LeaseLock locks;
     private int written;
 
+    Reports(LeaseLock locks) {
+      this.locks = locks;
+    }
+
     void write() {
+      if (locks.tryAcquire("nightly-report", LeaseOptions.defaults()).isPresent()) {
+        throw new AssertionError("the job runs without its lock");
+      }
       written++;
     }
   }
@@ -39,8 +49,8 @@ class ReportJob {
     return args -> {
       job.report();
       job.report();
-      if (reports.written != 1) {
-        throw new AssertionError(reports.written + " reports within the minimum hold");
+      if (reports.written != 2) {
+        throw new AssertionError(reports.written + " reports for two calls in turn");
       }
     };
   }
