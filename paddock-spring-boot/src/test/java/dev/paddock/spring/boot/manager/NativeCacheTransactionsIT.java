@@ -29,6 +29,8 @@ import org.springframework.cache.CacheManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Uses the result of {@code getNativeCache()} inside Spring's transactions. */
@@ -144,6 +146,27 @@ final class NativeCacheTransactionsIT {
         cache.invalidate(ID);
         cache.put(ID, 50);
       });
+
+      assertThat(cache.getIfPresent(ID)).isEqualTo(50);
+    });
+  }
+
+  @Test
+  void clearAndRefillAfterTheCommit_isNotRepeated() {
+    Runnable refill =
+        () -> {
+          cache.clear();
+          cache.put(ID, 50);
+        };
+    run(() -> {
+      update(_ ->
+          TransactionSynchronizationManager.registerSynchronization(
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  refill.run();
+                }
+              }));
 
       assertThat(cache.getIfPresent(ID)).isEqualTo(50);
     });
