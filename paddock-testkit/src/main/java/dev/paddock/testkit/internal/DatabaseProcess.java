@@ -54,7 +54,7 @@ public final class DatabaseProcess {
             installer, "--auth-root-authentication-method=normal", "--skip-test-db"));
     server.startAndAwaitReady(
         server.mySqlServerCommand(program),
-        "jdbc:mariadb://127.0.0.1:%d/mysql?user=root&sslMode=disable");
+        "jdbc:mariadb://127.0.0.1:%d/mysql?user=root&sslMode=DISABLED");
     return server;
   }
 
