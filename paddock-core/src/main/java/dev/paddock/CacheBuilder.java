@@ -146,7 +146,8 @@ public final class CacheBuilder<K, V> {
    *     queued.
    */
   public CacheBuilder<K, V> bulkWindow(Duration duration) {
-    bulkWindow = setOnce("bulkWindow", bulkWindow, Checks.checkBulkWindow(duration));
+    Checks.checkBetween(duration, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
+    bulkWindow = setOnce("bulkWindow", bulkWindow, duration);
     return this;
   }
 
@@ -623,9 +624,7 @@ public final class CacheBuilder<K, V> {
    * @param keys 1 to 5,000; 500 by default
    */
   public CacheBuilder<K, V> maxBulkSize(int keys) {
-    if (keys < 1 || keys > 5_000) {
-      throw new IllegalArgumentException("maxBulkSize must be between 1 and 5000 keys, is " + keys);
-    }
+    Checks.checkBetween(keys, "maxBulkSize", 1, 5_000);
     maxBulkSize = setOnce("maxBulkSize", maxBulkSize, keys);
     return this;
   }

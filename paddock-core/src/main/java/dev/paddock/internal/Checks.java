@@ -78,8 +78,25 @@ public final class Checks {
     return checkBetween(value, option, Duration.ZERO, Duration.ofHours(1));
   }
 
-  public static Duration checkBulkWindow(Duration value) {
-    return checkBetween(value, "bulkWindow", Duration.ZERO, Duration.ofSeconds(1));
+  public static Duration checkBetween(Duration value, String option, Duration min, Duration max) {
+    requireNonNull(value, option);
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+      throw outOfRange(option, min, max, value);
+    }
+    return value;
+  }
+
+  public static int checkBetween(int value, String option, int min, int max) {
+    if (value < min || value > max) {
+      throw outOfRange(option, min, max, value);
+    }
+    return value;
+  }
+
+  private static IllegalArgumentException outOfRange(
+      String option, Object min, Object max, Object value) {
+    return new IllegalArgumentException(
+        option + " must be between " + min + " and " + max + ", is " + value);
   }
 
   /** Encodes text as UTF-8. An error message shows the label {@code what}, never the text. */
@@ -124,15 +141,6 @@ public final class Checks {
           "a loader or a call can set at most " + MAX_TAGS + " tags, but got " + all.size());
     }
     return List.copyOf(all);
-  }
-
-  private static Duration checkBetween(Duration value, String option, Duration min, Duration max) {
-    requireNonNull(value, option);
-    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-      throw new IllegalArgumentException(
-          option + " must be between " + min + " and " + max + ", is " + value);
-    }
-    return value;
   }
 
   /** Rounds up to whole milliseconds, so that a positive duration never becomes 0. */
