@@ -4,20 +4,24 @@
  */
 package dev.paddock.spring.boot.manager;
 
+import static java.util.concurrent.CompletableFuture.runAsync;
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
+import dev.paddock.Lookup;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -139,6 +143,80 @@ final class NativeCacheTransactionsIT {
     });
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void oldRowThatReplacesAPut_isRemovedByTheCommit(Removal removal) {
+    run(() -> {
+      update(_ -> {
+        cache.put(ID, 50, cache.options().tags("accounts"));
+        removeElsewhere(removal);
+        assertThat(elsewhere(this::read).join()).isEqualTo(100);
+      });
+
+      assertThat(read()).isEqualTo(50);
+    });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void oldRowStillLoadingAtTheCommitOfAPut_isNotStored(Removal removal) {
+    run(() -> {
+      var loading = new CompletableFuture<Void>();
+      var finish = new CompletableFuture<Void>();
+      List<CompletableFuture<Object>> readers = new ArrayList<>();
+      update(_ -> {
+        cache.put(ID, 50, cache.options().tags("accounts"));
+        removeElsewhere(removal);
+        readers.add(elsewhere(() -> readSlowly(loading, finish)));
+        loading.join();
+      });
+      finish.complete(null);
+      readers.getFirst().join();
+
+      assertThat(read()).isEqualTo(50);
+    });
+  }
+
+  private Object readSlowly(CompletableFuture<Void> loading, CompletableFuture<Void> finish) {
+    return cache.get(
+        ID,
+        key -> {
+          Object row = query();
+          loading.complete(null);
+          finish.join();
+          return row;
+        },
+        cache.options().alwaysFresh());
+  }
+
+  private void removeElsewhere(Removal removal) {
+    runAsync(() -> removal.from(cache), Thread::startVirtualThread).join();
+  }
+
+  @Test
+  void manyUnawaitedPuts_allOutliveTheCommit() {
+    List<Long> ids = LongStream.range(0, 1_200).boxed().toList();
+    run(() -> {
+      update(_ -> ids.forEach(id -> cache.putAsync(id, 50)));
+
+      assertThat(cache.getAll(ids, (keys, context) -> Map.of())).containsOnlyKeys(ids);
+    });
+  }
+
+  @Test
+  void valuePutAndExpired_isStillServedStaleAfterTheCommit() {
+    run(
+        () -> {
+          update(_ -> {
+            cache.put(ID, 50);
+            cache.expire(ID);
+          });
+
+          assertThat(cache.lookup(ID)).isEqualTo(new Lookup<>(Lookup.State.PRESENT, 50, true));
+        },
+        "paddock.caches.balances.serve-stale-for=1h");
+  }
+
   @Test
   void valuePutAfterAnInvalidation_outlivesTheCommit() {
     run(() -> {
@@ -221,16 +299,7 @@ final class NativeCacheTransactionsIT {
         () -> {
           var loading = new CompletableFuture<Void>();
           var finish = new CompletableFuture<Void>();
-          var other =
-              elsewhere(() ->
-                  cache.get(
-                      ID,
-                      key -> {
-                        Object old = query();
-                        loading.complete(null);
-                        finish.join();
-                        return old;
-                      }));
+          var other = elsewhere(() -> readSlowly(loading, finish));
           loading.join();
           try {
             var own = elsewhere(() -> transaction.execute(_ -> updateAndRead(read)));

@@ -19,6 +19,7 @@ import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.PutCommitter;
 import dev.paddock.internal.loader.UnsharedLoader;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.Collection;
@@ -33,14 +34,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cache that {@link OwnCache#getNativeCache} returns. It applies the rules of an adopted cache
  * to a read-write transaction: a blocking read shares no load, a rollback removes what was stored,
- * and the commit repeats each invalidation. Anywhere else, it only forwards to the engine.
+ * and the commit removes old rows, as {@link NativeWrites} describes. Anywhere else, it only
+ * forwards to the engine.
  */
 public final class NativeCache implements Cache<Object, Object>, Protector.Provider {
   private final Cache<Object, Object> engine;
+  private final PutCommitter<Object> putCommitter;
   private final UnaryOperator<Object> keyPrefixer;
 
-  NativeCache(Cache<Object, Object> engine, UnaryOperator<Object> keyPrefixer) {
+  NativeCache(
+      Cache<Object, Object> engine,
+      PutCommitter<Object> putCommitter,
+      UnaryOperator<Object> keyPrefixer) {
     this.engine = engine;
+    this.putCommitter = putCommitter;
     this.keyPrefixer = keyPrefixer;
   }
 
@@ -170,7 +177,8 @@ public final class NativeCache implements Cache<Object, Object>, Protector.Provi
   private void record(Consumer<NativeWrites> write) {
     if (CacheTransaction.isReadWrite()) {
       write.accept(
-          CacheTransaction.getOrRegister().commitActionOf(this, () -> new NativeWrites(engine)));
+          CacheTransaction.getOrRegister()
+              .commitActionOf(this, () -> new NativeWrites(engine, putCommitter)));
     }
   }
 
