@@ -22,8 +22,9 @@ public interface PutCommitter<K> {
   }
 
   /**
-   * Like {@link Cache#invalidateAllAsync}, but keeps each fresh value that a put has stored. If the
-   * store fails, an ordinary invalidation is queued for replay.
+   * Like {@link Cache#invalidateAllAsync}, but keeps each value that a put has stored. Nothing is
+   * queued for replay if the store fails, because a replay would remove good values, and a full
+   * queue would clear the cache.
    */
   CompletableFuture<@Nullable Void> invalidateUnlessPut(Collection<? extends K> keys);
 }

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.CacheManager;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -203,18 +204,56 @@ final class NativeCacheTransactionsIT {
     });
   }
 
-  @Test
-  void valuePutAndExpired_isStillServedStaleAfterTheCommit() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void valuePutAndExpired_isStillServedStaleAfterTheCommit(boolean byAnotherThread) {
     run(
         () -> {
           update(_ -> {
             cache.put(ID, 50);
-            cache.expire(ID);
+            if (byAnotherThread) {
+              removeElsewhere(Removal.EXPIRE);
+            } else {
+              cache.expire(ID);
+            }
           });
 
           assertThat(cache.lookup(ID)).isEqualTo(new Lookup<>(Lookup.State.PRESENT, 50, true));
         },
         "paddock.caches.balances.serve-stale-for=1h");
+  }
+
+  @Test
+  void putThatIsGoneAtTheCommit_beginsNoHoldOff() {
+    run(
+        () -> {
+          update(_ -> {
+            cache.put(ID, 50);
+            server.console().command("FLUSHALL");
+          });
+
+          read();
+          read();
+          assertThat(loads).hasValue(1);
+        },
+        "paddock.caches.balances.hold-off=1h");
+  }
+
+  @Test
+  void redisFailsAtTheCommit_thePutStays() {
+    run(() -> {
+      try {
+        update(_ -> {
+          cache.put(ID, 50);
+          server.console().command("ACL", "SETUSER", "default", "-@scripting");
+        });
+      } finally {
+        server.console().command("ACL", "SETUSER", "default", "+@all");
+      }
+
+      assertThat(cache.queuedInvalidations()).isZero();
+      assertThat(cache.getIfPresent(ID)).isEqualTo(50);
+    });
   }
 
   @Test

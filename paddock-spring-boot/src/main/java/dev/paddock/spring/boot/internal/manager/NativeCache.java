@@ -102,7 +102,7 @@ public final class NativeCache implements Cache<Object, Object>, Protector.Provi
   public void put(Object key, @Nullable Object value, CallOptions<Object, Object> options) {
     invalidateOnRollback(List.of(key));
     engine.put(key, value, options);
-    record(writes -> writes.onPut(keyPrefixer.apply(key)));
+    record(writes -> writes.onPut(keyPrefixer.apply(key), /* blocking= */ true));
   }
 
   @Override
@@ -110,7 +110,7 @@ public final class NativeCache implements Cache<Object, Object>, Protector.Provi
       Object key, @Nullable Object value, CallOptions<Object, Object> options) {
     invalidateOnRollback(List.of(key));
     var stored = engine.putAsync(key, value, options);
-    record(writes -> writes.onPut(keyPrefixer.apply(key)));
+    record(writes -> writes.onPut(keyPrefixer.apply(key), /* blocking= */ false));
     return stored;
   }
 
