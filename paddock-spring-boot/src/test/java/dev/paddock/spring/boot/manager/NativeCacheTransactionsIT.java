@@ -198,7 +198,11 @@ final class NativeCacheTransactionsIT {
   void manyUnawaitedPuts_allOutliveTheCommit() {
     List<Long> ids = LongStream.range(0, 1_200).boxed().toList();
     run(() -> {
-      update(_ -> ids.forEach(id -> cache.putAsync(id, 50)));
+      update(_ -> {
+        for (Long id : ids) {
+          var _ = cache.putAsync(id, 50);
+        }
+      });
 
       assertThat(cache.getAll(ids, (keys, context) -> Map.of())).containsOnlyKeys(ids);
     });
