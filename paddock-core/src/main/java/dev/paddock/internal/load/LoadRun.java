@@ -246,7 +246,7 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
 
   @Override
   public boolean isLeased() {
-    return lease != null;
+    return lease != null && !lease.refused;
   }
 
   @Override

@@ -119,4 +119,9 @@ public record AcquireReply(
   public boolean granted() {
     return status == Status.GRANTED || status == Status.STALE_GRANTED || status == Status.MINE;
   }
+
+  /** Returns true for {@code WAIT} and {@code STALE}. */
+  public boolean isHeldByAnother() {
+    return status == Status.WAIT || status == Status.STALE;
+  }
 }

@@ -61,6 +61,9 @@ public final class FillLease {
   /** Whether the lease belongs to another load, which renews and releases it. */
   public final boolean borrowed;
 
+  /** Whether the store told the load to wait, so that it has no lease of any kind. */
+  public final boolean refused;
+
   private final ShortLock lock = new ShortLock();
   private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
@@ -98,6 +101,7 @@ public final class FillLease {
     this.seq = reply.seq();
     this.reason = reply.reason();
     this.borrowed = borrowed;
+    this.refused = reply.isHeldByAnother();
     this.leaseMillis = leaseMillis;
     this.graceMillis = graceMillis;
     this.firstRenewalDelayNanos = firstRenewalDelayNanos;
