@@ -74,6 +74,7 @@ public final class RandomChoices {
   private static final Map<Long, Set<String>> NEW_OPTIONS_BY_REGRESSION_SEED =
       Map.ofEntries(
           entry(2018L, Set.of()),
+          entry(1003626L, Set.of("Caller.ownEviction")),
           entry(390407368843L, Set.of()),
           entry(606394916438L, Set.of()),
           entry(708627781237L, Set.of()),

@@ -86,9 +86,11 @@ final class TrafficHistory {
 
     /** Returns whether a write or a discarded value may have invalidated the load by then. */
     boolean mayBeInvalidated(TrafficCall load, long time) {
-      return isWritten(load.earliestLeaseAt - TOLERANCE_NANOS, time)
+      // Redis fixes the load's epoch before its reply lets the load start.
+      long from = load.earliestLeaseAt - TOLERANCE_NANOS;
+      return isWritten(from, time)
           || deletes.stream().anyMatch(delete -> delete.mayInvalidate(load, time))
-          || discards.stream().anyMatch(at -> load.earliestLeaseAt <= at && at <= time);
+          || discards.stream().anyMatch(at -> from <= at && at <= time);
     }
 
     Stream<TrafficCall> otherLoads(TrafficCall call, long from, long to) {
