@@ -198,11 +198,13 @@ final class NativeCacheTransactionsIT {
   void manyUnawaitedPuts_allOutliveTheCommit() {
     List<Long> ids = LongStream.range(0, 1_200).boxed().toList();
     run(() -> {
+      List<CompletableFuture<?>> puts = new ArrayList<>();
       update(_ -> {
-        for (Long id : ids) {
-          var _ = cache.putAsync(id, 50);
-        }
+        // A blocking put makes the commit wait until it has checked all keys.
+        cache.put(ID, 50);
+        ids.forEach(id -> puts.add(cache.putAsync(id, 50)));
       });
+      puts.forEach(CompletableFuture::join);
 
       assertThat(cache.getAll(ids, (keys, context) -> Map.of())).containsOnlyKeys(ids);
     });
