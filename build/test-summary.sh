@@ -80,6 +80,8 @@ record_run() { # MAVEN_LOG: reads the test reports below the current folder, and
     }
     /^ *<(failure|error)[ >\/]/ {
       print "failed\t" suite "#" test
+      message = attribute("message"); gsub(/&#10;|\t/, " ", message)
+      if (message != "") print "message\t" suite ": " substr(message, 1, 300)
       module = FILENAME; sub(/\/target\/.*/, "", module); sub(/.*\/(paddock-)?/, "", module)
       class = suite; sub(/[^A-Za-z0-9_].*/, "", class)
       print "repeat\t./paddock test " class " --module " module
@@ -103,14 +105,15 @@ results() { # KINDS
   { grep -E "^($1)" "$summary/results" || true; } | cut -f 2 | sort -u
 }
 
-# Also writes PREFIX-skipped.log, and PREFIX-failed.log for .ci/run.
+# Also writes PREFIX-skipped.log, and PREFIX-failed.log for .ci/run. The latter has the commands that
+# repeat the failed tests, and their messages as comments.
 print_summary() { # EXIT_STATUS PREFIX: fails unless the run passed
   local failed skipped time
   failed=$(count_results failed)
   skipped=$(count_results aborted)
   time="$((SECONDS / 60)) min $((SECONDS % 60)) s"
   results 'skipped|aborted' >"$2-skipped.log"
-  results repeat >"$2-failed.log"
+  { results repeat; results message | sed -n '1,10s/^/# /p'; } >"$2-failed.log"
   printf '\n== Summary\n'
   [ ! -s "$2-skipped.log" ] ||
     echo "Suites skipped or left to a slower tier: $(cut -d: -f1 "$2-skipped.log" | sort -u | grep -c .), listed in $2-skipped.log"

@@ -364,12 +364,18 @@ final class TestCommandTest {
 
   @Test
   void failedTest_isListedWithItsRerunCommand_andLaterStepsStillRun() throws Exception {
-    maven(0, "<testcase name=\"a\" classname=\"p.BadIT$Inner\">\n<failure/>\n</testcase>\n");
+    maven(
+        0,
+        """
+        <testcase name="a" classname="p.BadIT$Inner">
+        <failure message="expected: 2&#10;but was: 1"/>
+        </testcase>
+        """);
 
     assertThat(run(1))
         .contains("BadIT$Inner#a", "./paddock test BadIT --module core", "0 passed, 1 failed");
     assertThat(home.resolve("target/test-quick-failed.log"))
-        .hasContent("./paddock test BadIT --module core");
+        .hasContent("./paddock test BadIT --module core\n# BadIT$Inner: expected: 2 but was: 1");
     assertThat(run(1, "--ci", "--no-lint")).contains("== The lab's JavaScript");
   }
 
