@@ -136,7 +136,7 @@ final class AdoptedOutageIT {
       if (shape.isBlocking() || client.equals("lettuce")) {
         readErrors.clear();
         HeldQuery query = new HeldQuery(() -> "Tides");
-        var calls = Instance.herd(4, query, library -> shape.read(library, "1", query), app);
+        var calls = app.lateHerd(4, query, library -> shape.read(library, "1", query));
         query.release();
         // The LIST shape empties the list it gets, so this fails if callers share one list object.
         assertThat(calls).as("%s", shape).extracting(CompletableFuture::join).containsOnly("Tides");
@@ -187,7 +187,7 @@ final class AdoptedOutageIT {
     redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
     app.library.evict("1");
     HeldQuery query = new HeldQuery(() -> "new");
-    var calls = Instance.herd(4, query, library -> library.find("1", query), app);
+    var calls = app.lateHerd(4, query, library -> library.find("1", query));
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("new");
     assertThat(query.runs()).isEqualTo(2);
@@ -214,8 +214,7 @@ final class AdoptedOutageIT {
     snapshot.setIsolationLevel(TransactionTemplate.ISOLATION_REPEATABLE_READ);
     snapshot.setReadOnly(true);
     HeldQuery query = new HeldQuery(() -> "Tides");
-    var calls =
-        Instance.herd(4, query, library -> snapshot.execute(tx -> library.find("1", query)), app);
+    var calls = app.lateHerd(4, query, library -> snapshot.execute(tx -> library.find("1", query)));
     query.release();
     assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
     assertThat(query.runs()).isEqualTo(2);
