@@ -102,6 +102,17 @@ public final class Application implements AutoCloseable {
     }
   }
 
+  /**
+   * Keeps Lettuce's I/O threads until its timer has stopped. A refused reconnect leaves a handshake
+   * timeout behind, and Netty logs an error if that fires after the threads have ended.
+   */
+  void keepIoThreads() {
+    context
+        .getBeanProvider(ClientResources.class)
+        .ifAvailable(
+            each -> each.eventLoopGroupProvider().allocate(Transports.eventLoopGroupClass()));
+  }
+
   static CompletableFuture<?> inBackground(Runnable call) {
     return CompletableFuture.runAsync(call, task -> new Thread(task).start());
   }

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.cache.Cache;
@@ -72,6 +71,8 @@ final class RealIncident {
   private final List<String> operations;
   private final Server server;
   private final CountingProxy proxy;
+  private long lastTraffic;
+  private long lastTrafficNanos;
 
   private RealIncident(Setup setup, List<String> rows, Server server, CountingProxy proxy) {
     this.setup = setup;
@@ -94,7 +95,7 @@ final class RealIncident {
       RealIncident incident = new RealIncident(setup, rows, server, proxy);
       try (Application application = incident.application) {
         incident.configure(names);
-        application.start();
+        application.start().keepIoThreads();
         incident.warmUp();
         Map<String, Traffic> traffic = new HashMap<>();
         Recovery.check(
@@ -163,8 +164,7 @@ final class RealIncident {
           each -> redis.process().console().command("SET", nameOf(each) + "::1", "old"));
     }
 
-    server.set(fault, true);
-    proxy.inject(fault);
+    inject(fault);
     long start = System.nanoTime();
     List<CompletableFuture<?>> calls = startOperations();
     eventually("the fault has lasted", () -> stretch(start, FAULT_TIME) > 1);
@@ -188,9 +188,14 @@ final class RealIncident {
     return traffic;
   }
 
-  private void repeat(Fault fault) throws Exception {
+  private void inject(Fault fault) throws Exception {
     server.set(fault, true);
     proxy.inject(fault);
+    lastTraffic = -1;
+  }
+
+  private void repeat(Fault fault) throws Exception {
+    inject(fault);
     long start = System.nanoTime();
     List<CompletableFuture<?>> calls = startOperations();
     eventually(
@@ -202,7 +207,12 @@ final class RealIncident {
     eventually("the calls return", () -> calls.stream().allMatch(CompletableFuture::isDone));
   }
 
+  /**
+   * Waits for the replays first. They would open a varying number of pooled connections, which stay
+   * open and would count as a leak.
+   */
   private void reconnect() {
+    awaitQuiet();
     proxy.dropConnections();
     if (server instanceof Server.Redis) {
       application.awaitTemplate();
@@ -271,16 +281,15 @@ final class RealIncident {
   }
 
   private void awaitQuiet() {
-    AtomicLong last = new AtomicLong(-1);
-    AtomicLong changedNanos = new AtomicLong();
     eventually(
         "the traffic ends",
         () -> {
           long sum = rows.stream().mapToLong(this::count).sum();
-          if (last.getAndSet(sum) != sum) {
-            changedNanos.set(System.nanoTime());
+          if (sum != lastTraffic) {
+            lastTraffic = sum;
+            lastTrafficNanos = System.nanoTime();
           }
-          return stretch(changedNanos.get(), QUIET_TIME) > 1;
+          return stretch(lastTrafficNanos, QUIET_TIME) > 1;
         });
   }
 
