@@ -7,11 +7,10 @@ package dev.paddock.etcd;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.testkit.internal.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -86,7 +85,8 @@ final class EtcdCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(cluster.reaper);
     try {
       for (int i = 0; i < size; i++) {
-        cluster.members.add(new Member(program, cluster.folder, "m" + i, freePort(), freePort()));
+        cluster.members.add(
+            new Member(program, cluster.folder, "m" + i, Ports.reserve(), Ports.reserve()));
       }
       List<String> peers = cluster.members.stream().map(Member::asPeer).toList();
       cluster.members.forEach(member -> member.launch(String.join(",", peers)));
@@ -118,14 +118,6 @@ final class EtcdCluster implements AutoCloseable {
     }
     return Assumptions.abort(
         "no etcd on the PATH: install it (Debian: etcd-server), or name it in " + PROPERTY);
-  }
-
-  private static int freePort() {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return probe.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Polls until the condition holds, and fails after {@code READY_MAX}. */

@@ -9,15 +9,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.testkit.internal.ClusterSlots;
 import dev.paddock.testkit.internal.ServerPolling;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,11 +45,6 @@ public final class RedisClusterProcess implements AutoCloseable {
   private static final int MASTER_COUNT = 3;
   private static final int NODE_COUNT = 2 * MASTER_COUNT;
 
-  private static final int BUS_PORT_OFFSET = 10_000;
-
-  private static final int PORT_MIN = 12_000;
-  private static final int PORT_MAX_EXCLUSIVE = 22_000;
-  private static final int MAX_PORT_ATTEMPTS = 200;
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final List<RedisServerProcess> nodes = new ArrayList<>();
@@ -96,29 +87,8 @@ public final class RedisClusterProcess implements AutoCloseable {
                 "--repl-diskless-sync-delay",
                 "0"));
     all.addAll(List.of(settings));
-    SplittableRandom random = new SplittableRandom();
     for (int i = 0; i < NODE_COUNT; i++) {
-      nodes.add(
-          RedisServerProcess.start(
-              program, () -> findFreePort(random), all.toArray(new String[0])));
-    }
-  }
-
-  private static int findFreePort(SplittableRandom random) {
-    for (int attempt = 0; attempt < MAX_PORT_ATTEMPTS; attempt++) {
-      int port = random.nextInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
-      if (isPortFree(port) && isPortFree(port + BUS_PORT_OFFSET)) {
-        return port;
-      }
-    }
-    throw new IllegalStateException("no free ports for the nodes of a cluster");
-  }
-
-  private static boolean isPortFree(int port) {
-    try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-      return probe.isBound();
-    } catch (IOException e) {
-      return false;
+      nodes.add(RedisServerProcess.start(program, all.toArray(new String[0])));
     }
   }
 

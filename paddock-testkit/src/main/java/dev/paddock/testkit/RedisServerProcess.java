@@ -9,11 +9,10 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.StoreException;
 import dev.paddock.redis.RedisReplyException;
+import dev.paddock.testkit.internal.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +25,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import redis.embedded.RedisExecProvider;
 import redis.embedded.exceptions.OsDetectionException;
@@ -58,7 +56,7 @@ public final class RedisServerProcess implements AutoCloseable {
   public static final String PROPERTY = "PADDOCK_REDIS_SERVER";
 
   private static final String BUNDLED_PROPERTY_VALUE = "bundled";
-  private static final int MAX_START_ATTEMPTS = 5;
+  private static final int MAX_RESTART_ATTEMPTS = 5;
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(30);
   private static final long READY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final long READY_POLL_MILLIS = 20;
@@ -70,9 +68,9 @@ public final class RedisServerProcess implements AutoCloseable {
   private final List<String> launchCommand;
   private final List<String> extraArguments;
   private final @Nullable String sentinelConfiguration;
+  private final int port = Ports.reserve();
   private final Path folder;
   private final Thread shutdownHook;
-  private int port;
   private @Nullable Process process;
   private @Nullable RedisCommands console;
   private boolean closed;
@@ -121,20 +119,10 @@ public final class RedisServerProcess implements AutoCloseable {
     return start(List.of(program.toString()), settings);
   }
 
-  /** Starts a server on a port from {@code ports}, and tries another if that one is taken. */
-  static RedisServerProcess start(Path program, IntSupplier ports, String... settings) {
-    return launch(
-        new RedisServerProcess(List.of(program.toString()), List.of(settings), null), ports);
-  }
-
   private static RedisServerProcess launch(RedisServerProcess server) {
-    return launch(server, RedisServerProcess::findFreePort);
-  }
-
-  private static RedisServerProcess launch(RedisServerProcess server, IntSupplier ports) {
     Runtime.getRuntime().addShutdownHook(server.shutdownHook);
     try {
-      server.launchOnFreePort(ports);
+      server.launchFirst();
       return server;
     } catch (RuntimeException e) {
       server.close();
@@ -198,12 +186,7 @@ public final class RedisServerProcess implements AutoCloseable {
 
   /** Returns the port, which stays the same after a restart. */
   public int port() {
-    lock.lock();
-    try {
-      return port;
-    } finally {
-      lock.unlock();
-    }
+    return port;
   }
 
   /** Returns the URI, {@code redis://127.0.0.1:port}. */
@@ -317,8 +300,8 @@ public final class RedisServerProcess implements AutoCloseable {
         throw new IllegalStateException("the server was closed");
       }
       // Retry the launch, because lingering connections may keep the port in use for a moment.
-      for (int attempt = 1; !launch(port); attempt++) {
-        if (attempt == MAX_START_ATTEMPTS) {
+      for (int attempt = 1; !launch(); attempt++) {
+        if (attempt == MAX_RESTART_ATTEMPTS) {
           throw startupFailure("failed to restart on port " + port);
         }
       }
@@ -340,6 +323,7 @@ public final class RedisServerProcess implements AutoCloseable {
     } finally {
       lock.unlock();
     }
+    Ports.release(port);
     deleteFolder();
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
@@ -349,34 +333,21 @@ public final class RedisServerProcess implements AutoCloseable {
     }
   }
 
-  private void launchOnFreePort(IntSupplier ports) {
+  private void launchFirst() {
     lock.lock();
     try {
-      for (int attempt = 0; attempt < MAX_START_ATTEMPTS; attempt++) {
-        port = ports.getAsInt();
-        if (launch(port)) {
-          return;
-        }
+      if (!launch()) {
+        throw startupFailure("failed to start");
       }
-      throw startupFailure("failed to start");
     } finally {
       lock.unlock();
     }
   }
 
-  private static int findFreePort() {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return probe.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Starts the process. Returns false if it exits, for example because the port was taken. */
-  private boolean launch(int onPort) {
+  private boolean launch() {
     List<String> command = new ArrayList<>(launchCommand);
-    command.addAll(
-        sentinelConfiguration == null ? serverArguments(onPort) : prepareSentinelArguments(onPort));
+    command.addAll(sentinelConfiguration == null ? serverArguments() : prepareSentinelArguments());
     Process started;
     try {
       started =
@@ -390,7 +361,7 @@ public final class RedisServerProcess implements AutoCloseable {
     process = started;
     long start = System.nanoTime();
     while (started.isAlive()) {
-      if (isReady(onPort, started.pid())) {
+      if (isReady(port, started.pid())) {
         return true;
       }
       if (System.nanoTime() - start > READY_TIMEOUT_NANOS) {
@@ -402,9 +373,9 @@ public final class RedisServerProcess implements AutoCloseable {
     return false;
   }
 
-  private List<String> serverArguments(int onPort) {
+  private List<String> serverArguments() {
     List<String> options = new ArrayList<>();
-    options.addAll(Arrays.asList("--port", Integer.toString(onPort), "--bind", "127.0.0.1"));
+    options.addAll(Arrays.asList("--port", Integer.toString(port), "--bind", "127.0.0.1"));
     options.addAll(Arrays.asList("--save", "", "--appendonly", "no", "--daemonize", "no"));
     options.addAll(Arrays.asList("--dir", folder.toString()));
     options.addAll(extraArguments);
@@ -415,13 +386,13 @@ public final class RedisServerProcess implements AutoCloseable {
    * Returns a Sentinel's arguments, and creates its config file if there is none. An existing file
    * is kept, because the Sentinel saves its state there.
    */
-  private List<String> prepareSentinelArguments(int onPort) {
-    Path file = folder.resolve("sentinel-" + onPort + ".conf");
+  private List<String> prepareSentinelArguments() {
+    Path file = folder.resolve("sentinel-" + port + ".conf");
     try {
       if (!Files.exists(file)) {
         Files.writeString(
             file,
-            "port " + onPort + "\nbind 127.0.0.1\ndir " + folder + "\n" + sentinelConfiguration,
+            "port " + port + "\nbind 127.0.0.1\ndir " + folder + "\n" + sentinelConfiguration,
             UTF_8);
       }
     } catch (IOException e) {

@@ -14,6 +14,9 @@ import dev.paddock.redis.RedisReplyException;
 import dev.paddock.testkit.internal.CommandCounter;
 import dev.paddock.testkit.internal.FaultProxy;
 import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,6 +46,19 @@ final class RedisServerProcessIT {
           .hasMessageStartingWith("WRONGTYPE ");
       assertThat(redis.text("PING")).isEqualTo("PONG");
     }
+  }
+
+  @Test
+  void kill_portStaysReservedUntilTheClose() throws IOException {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    RedisServerProcess server = RedisServerProcess.start();
+    try (server) {
+      server.kill();
+      assertThat(server.port()).as("below the system's own ports").isLessThan(32_768);
+      assertThatThrownBy(() -> new DatagramSocket(server.port(), loopback).close())
+          .isInstanceOf(BindException.class);
+    }
+    new DatagramSocket(server.port(), loopback).close();
   }
 
   @Test

@@ -4,6 +4,7 @@
  */
 package dev.paddock.zookeeper;
 
+import dev.paddock.testkit.internal.Ports;
 import java.util.Map;
 import org.apache.curator.test.InstanceSpec;
 import org.apache.curator.test.TestingServer;
@@ -23,7 +24,7 @@ final class LoopbackZooKeeper {
     Map<String, Object> settings = Map.of("clientPortAddress", HOST);
     return new TestingServer(
         new InstanceSpec(
-            null, DEFAULT, DEFAULT, DEFAULT, true, 1, tickMillis, DEFAULT, settings, HOST),
+            null, Ports.reserve(), DEFAULT, DEFAULT, true, 1, tickMillis, DEFAULT, settings, HOST),
         true);
   }
 }

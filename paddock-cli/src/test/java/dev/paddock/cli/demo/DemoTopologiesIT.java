@@ -15,10 +15,9 @@ import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -147,10 +146,7 @@ final class DemoTopologiesIT {
       } catch (IllegalStateException e) {
         return abort("no redis-server is installed, and the bundled one has no TLS");
       }
-      int port;
-      try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        port = probe.getLocalPort();
-      }
+      int port = Ports.reserve();
       try {
         RedisServerProcess process =
             RedisServerProcess.start(

@@ -23,11 +23,10 @@ import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.PrimaryWithReplicas;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import dev.paddock.testkit.internal.ServerClocks;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -382,10 +381,7 @@ final class DoctorIT {
   void doctorLeaseAndCacheCommands_connectOverTlsAsAnAclUser(@TempDir Path folder)
       throws Exception {
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    int port;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = probe.getLocalPort();
-    }
+    int port = Ports.reserve();
     List<String> settings = new ArrayList<>(List.of(WELL));
     settings.addAll(List.of("--tls-port", Integer.toString(port), "--tls-auth-clients", "no"));
     settings.addAll(List.of("--tls-cert-file", certificate.certificate().toString()));
@@ -457,10 +453,7 @@ final class DoctorIT {
   @Test
   void doctorLeaseAndCacheCommands_connectToASingleNodeClusterThatAnnouncesNoHost()
       throws Exception {
-    String bus;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      bus = Integer.toString(probe.getLocalPort());
-    }
+    String bus = Integer.toString(Ports.reserve());
     try (RedisServerProcess node =
         RedisServerProcess.start(
             RedisServerProcess.bundled(), "--cluster-enabled", "yes", "--cluster-port", bus)) {

@@ -11,8 +11,6 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.File;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.DriverManager;
@@ -34,15 +32,11 @@ public final class DatabaseProcess {
   private static final String OS_USER_NAME = System.getProperty("user.name");
 
   private final Path folder = Files.createTempDirectory("paddock-database");
-  private final int port;
+  private final int port = Ports.reserve();
   private @Nullable Process process;
   private String url = "";
 
-  private DatabaseProcess() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
-  }
+  private DatabaseProcess() throws IOException {}
 
   public static DatabaseProcess startMariaDb() throws IOException, InterruptedException {
     String advice = "install mariadb-server";

@@ -6,7 +6,6 @@ package dev.paddock.testkit.internal;
 
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,13 +25,8 @@ public final class Twemproxy implements AutoCloseable {
         named != null
             ? named
             : DatabaseProcess.findProgramOrSkipTest("nutcracker", "install nutcracker");
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
-    int statistics;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      statistics = free.getLocalPort();
-    }
+    port = Ports.reserve();
+    int statistics = Ports.reserve();
     Path settings =
         Files.writeString(
             folder.resolve("twemproxy.yml"),

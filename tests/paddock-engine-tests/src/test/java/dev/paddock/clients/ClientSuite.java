@@ -17,9 +17,7 @@ import dev.paddock.LeaseOptions;
 import dev.paddock.Paddock;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import dev.paddock.testkit.internal.Ports;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -104,9 +102,7 @@ abstract class ClientSuite {
     Awaitility.await().atMost(LIMIT).pollInterval(Duration.ofMillis(10)).until(condition);
   }
 
-  static String freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "" + socket.getLocalPort();
-    }
+  static String freePort() {
+    return Integer.toString(Ports.reserve());
   }
 }

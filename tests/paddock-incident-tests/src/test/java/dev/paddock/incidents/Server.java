@@ -7,12 +7,11 @@ package dev.paddock.incidents;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.net.InetAddress;
 import java.net.Proxy;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,19 +74,13 @@ interface Server {
     private static final String PROGRAM = System.getenv().getOrDefault("PADDOCK_ETCD", "etcd");
 
     private final Path folder = Files.createTempDirectory("paddock-etcd-");
-    private Process process;
-    private int port;
+    private final int port = Ports.reserve();
+    private final int peerPort = Ports.reserve();
+    private final Process process = launch();
 
     Etcd() throws IOException {
       RealIncident.eventually(
-          "etcd starts",
-          () -> {
-            // etcd exits if another process has taken its port in the meantime.
-            if (process == null || !process.isAlive()) {
-              launch();
-            }
-            return post("kv/range", "{'key':'AA=='}", "").contains("revision");
-          });
+          "etcd starts", () -> post("kv/range", "{'key':'AA=='}", "").contains("revision"));
     }
 
     static boolean isInstalled() {
@@ -96,28 +89,20 @@ interface Server {
               .anyMatch(each -> Files.isExecutable(Path.of(each, PROGRAM)));
     }
 
-    private void launch() throws IOException {
-      port = freePort();
+    private Process launch() throws IOException {
       String clients = "http://127.0.0.1:" + port;
-      String peers = "http://127.0.0.1:" + freePort();
-      process =
-          new ProcessBuilder(
-                  PROGRAM,
-                  "--data-dir=" + folder.resolve("data-" + port),
-                  "--listen-client-urls=" + clients,
-                  "--advertise-client-urls=" + clients,
-                  "--listen-peer-urls=" + peers,
-                  "--initial-advertise-peer-urls=" + peers,
-                  "--initial-cluster=default=" + peers)
-              .redirectErrorStream(true)
-              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-              .start();
-    }
-
-    private static int freePort() throws IOException {
-      try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        return socket.getLocalPort();
-      }
+      String peers = "http://127.0.0.1:" + peerPort;
+      return new ProcessBuilder(
+              PROGRAM,
+              "--data-dir=" + folder.resolve("data"),
+              "--listen-client-urls=" + clients,
+              "--advertise-client-urls=" + clients,
+              "--listen-peer-urls=" + peers,
+              "--initial-advertise-peer-urls=" + peers,
+              "--initial-cluster=default=" + peers)
+          .redirectErrorStream(true)
+          .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+          .start();
     }
 
     private String post(String path, String json, String token) throws Exception {
@@ -170,6 +155,8 @@ interface Server {
     @Override
     public void stop() throws Exception {
       process.destroyForcibly().waitFor();
+      Ports.release(port);
+      Ports.release(peerPort);
       FileSystemUtils.deleteRecursively(folder);
     }
   }
@@ -179,7 +166,7 @@ interface Server {
         new TestingServer(
             new InstanceSpec(
                 null,
-                -1,
+                Ports.reserve(),
                 -1,
                 -1,
                 true,
@@ -225,6 +212,7 @@ interface Server {
     @Override
     public void stop() throws IOException {
       server.close();
+      Ports.release(port());
     }
   }
 }

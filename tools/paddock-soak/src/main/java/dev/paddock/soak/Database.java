@@ -6,12 +6,11 @@ package dev.paddock.soak;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.testkit.internal.Ports;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -175,7 +174,7 @@ final class Database implements AutoCloseable {
       init.destroyForcibly();
       throw new SoakException("initdb failed: " + Files.readString(log, UTF_8).strip());
     }
-    int port = freePort();
+    int port = Ports.reserve();
     Process process =
         runUntilJvmExit(
             log,
@@ -228,12 +227,6 @@ final class Database implements AutoCloseable {
           .start();
     } catch (IOException e) {
       throw new SoakException("can't run " + command.get(0), e);
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return free.getLocalPort();
     }
   }
 

@@ -18,10 +18,9 @@ import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.connection.KeyLister;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -176,10 +175,7 @@ final class BorrowedConnectionsIT {
     assumeTrue(
         catchThrowable(RedisServerProcess::installed) == null, "the bundled Redis has no TLS");
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    int port;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = probe.getLocalPort();
-    }
+    int port = Ports.reserve();
     try (RedisServerProcess server =
         RedisServerProcess.start(
             RedisServerProcess.installed(),

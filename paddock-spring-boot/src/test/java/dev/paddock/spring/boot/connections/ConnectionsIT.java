@@ -18,6 +18,7 @@ import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.resource.ClientResources;
@@ -26,8 +27,6 @@ import io.lettuce.core.resource.Delay;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -200,10 +199,7 @@ final class ConnectionsIT {
       return;
     }
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    int port;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = probe.getLocalPort();
-    }
+    int port = Ports.reserve();
     try (RedisServerProcess redis =
         RedisServerProcess.start(
             program,

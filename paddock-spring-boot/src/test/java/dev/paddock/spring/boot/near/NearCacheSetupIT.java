@@ -21,14 +21,13 @@ import dev.paddock.spring.boot.internal.actuator.ReportListeners;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import dev.paddock.testkit.internal.ServerRelease;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
 import io.lettuce.core.protocol.ProtocolVersion;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -230,10 +229,7 @@ final class NearCacheSetupIT {
       program = abort("no redis-server is installed, and the bundled one has no TLS");
     }
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    int port;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = probe.getLocalPort();
-    }
+    int port = Ports.reserve();
     Class<?> bundles =
         ClassUtils.resolveClassName(
             "org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration", null);

@@ -27,6 +27,7 @@ import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.FaultProxy;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.TransportTesting;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -203,10 +204,7 @@ final class LettuceOpenIT {
 
   @Test
   void open_whenTheConnectionIsRefused_errorSaysSoAndNamesTheAddress() throws Exception {
-    int port;
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
-    }
+    int port = Ports.reserve();
     assertThat(refusal("redis://u:" + PASSWORD + "@127.0.0.1:" + port))
         .hasMessageContaining("127.0.0.1:" + port)
         .hasMessageContaining("refused")

@@ -7,10 +7,9 @@ package dev.paddock.redis.lettuce.internal.client;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.Ports;
 import dev.paddock.testkit.internal.SelfSignedCertificate;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 
 /** A Redis with a second port for TLS, and a self-signed certificate. */
@@ -24,10 +23,7 @@ record TlsServer(RedisServerProcess process, int tlsPort, Path certificate) {
       return abort("no redis-server is installed, and the bundled one has no TLS");
     }
     SelfSignedCertificate certificate = SelfSignedCertificate.in(folder);
-    int tlsPort;
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      tlsPort = probe.getLocalPort();
-    }
+    int tlsPort = Ports.reserve();
     try {
       RedisServerProcess process =
           RedisServerProcess.start(
