@@ -9,6 +9,7 @@ enum CacheScript {
   GET_OR_ACQUIRE,
   FILL,
   ADOPTED_FILL,
+  DEFER_PUT,
   PUT,
   INVALIDATE,
   EXTEND,

@@ -1,0 +1,190 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.manager;
+
+import static dev.paddock.spring.boot.fixture.Instance.TRANSACTION;
+import static dev.paddock.spring.boot.fixture.Instance.eventually;
+import static dev.paddock.spring.boot.fixture.Library.later;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.paddock.spring.boot.PaddockCacheCustomizer;
+import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.cache.Cache;
+import org.springframework.core.Ordered;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Tests puts that wait for a commit on Paddock's own manager, while other writes pass them. */
+@Timeout(120)
+final class DeferredPutsIT {
+  private static final String KEY = "1";
+  private static RedisServerProcess redis;
+  private static Instance here;
+  private static Instance there;
+
+  enum Change {
+    PUT,
+    EVICT,
+    CLEAR;
+
+    void commitOn(Instance instance) {
+      TRANSACTION.executeWithoutResult(_ -> {
+        switch (this) {
+          case PUT -> instance.library.save(KEY, "new");
+          case EVICT -> instance.library.evict(KEY);
+          case CLEAR -> instance.library.evictAll();
+        }
+      });
+    }
+  }
+
+  @BeforeAll
+  static void start() {
+    redis = RedisServerProcess.start();
+    here = new Instance(redis.port(), "paddock.defaults.time-to-live=1h");
+    there = new Instance(redis.port(), "paddock.defaults.time-to-live=1h");
+  }
+
+  @AfterAll
+  static void stop() {
+    here.close();
+    there.close();
+    redis.close();
+  }
+
+  @BeforeEach
+  void evict() {
+    books().evict(KEY);
+  }
+
+  private static Cache books() {
+    return here.cache("books");
+  }
+
+  /** Runs another thread's work between this transaction's commit and its deferred writes. */
+  private static void afterCommit(Runnable work) {
+    TransactionSynchronizationManager.registerSynchronization(
+        new TransactionSynchronization() {
+          @Override
+          public int getOrder() {
+            return Ordered.HIGHEST_PRECEDENCE;
+          }
+
+          @Override
+          public void afterCommit() {
+            later(
+                    () -> {
+                      work.run();
+                      return true;
+                    })
+                .join();
+          }
+        });
+  }
+
+  private static void assertCachedForItsTtl(String value) {
+    assertThat(books().get(KEY, String.class)).isEqualTo(value);
+    long softExpiry = Long.parseLong(redis.console().text("GETRANGE", "books:" + KEY, 15, 30));
+    assertThat(Duration.ofMillis(softExpiry - System.currentTimeMillis()))
+        .isGreaterThan(Duration.ofMinutes(30));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void put_thatALaterCommitOvertakes_doesNotStayCached(Change change) {
+    TRANSACTION.executeWithoutResult(_ -> {
+      here.library.save(KEY, "old");
+      afterCommit(() -> change.commitOn(there));
+    });
+
+    eventually(() -> here.library.find(KEY, () -> "new").equals("new"));
+  }
+
+  @Test
+  void put_thatAnEqualValueOvertakes_keepsItsTtl() {
+    TRANSACTION.executeWithoutResult(_ -> {
+      here.library.save(KEY, "new");
+      afterCommit(() -> Change.PUT.commitOn(there));
+    });
+
+    assertCachedForItsTtl("new");
+  }
+
+  @Test
+  void put_whileAnotherRequestLoadsTheOldRow_keepsItsTtl() {
+    TRANSACTION.executeWithoutResult(_ -> {
+      here.library.save(KEY, "new");
+      assertThat(later(() -> there.library.find(KEY, () -> "old")).join()).isEqualTo("old");
+    });
+
+    assertCachedForItsTtl("new");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void put_afterAnEarlierCommit_keepsItsTtl(Change change) {
+    change.commitOn(here);
+    TRANSACTION.executeWithoutResult(_ -> here.library.save(KEY, "newer"));
+
+    assertCachedForItsTtl("newer");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void put_afterItsOwnTransactionsChange_keepsItsTtl(Change change) {
+    TRANSACTION.executeWithoutResult(_ -> {
+      change.commitOn(here);
+      here.library.save(KEY, "newer");
+    });
+
+    assertCachedForItsTtl("newer");
+  }
+
+  @Test
+  void put_ofAKeyThatIsTooLongForACustomFormat_failsOnlyAfterTheCommit() {
+    PaddockCacheCustomizer format =
+        (_, builder) -> builder.keyFormat(key -> key.toString().getBytes(UTF_8));
+    AtomicBoolean committed = new AtomicBoolean();
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            context -> context.registerBean(PaddockCacheCustomizer.class, () -> format))) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() ->
+              TRANSACTION.executeWithoutResult(_ -> {
+                app.cache("books").put("k".repeat(100_000), "new");
+                afterCommit(() -> committed.set(true));
+              }));
+    }
+    assertThat(committed).isTrue();
+  }
+
+  @Test
+  void put_thatRedisRejectsBeforeTheCommit_doesNotFailTheTransaction_orStayCached() {
+    TRANSACTION.executeWithoutResult(_ -> {
+      redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
+      try {
+        here.library.save(KEY, "old");
+      } finally {
+        redis.console().command("CONFIG", "SET", "min-replicas-to-write", "0");
+      }
+      afterCommit(() -> Change.PUT.commitOn(there));
+    });
+
+    eventually(() -> here.library.find(KEY, () -> "new").equals("new"));
+  }
+}
