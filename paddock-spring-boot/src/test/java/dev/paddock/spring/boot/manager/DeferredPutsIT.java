@@ -11,11 +11,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.PaddockCacheCustomizer;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,8 +28,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.cache.Cache;
 import org.springframework.core.Ordered;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests puts that wait for a commit on Paddock's own manager, while other writes pass them. */
 @Timeout(120)
@@ -152,6 +158,32 @@ final class DeferredPutsIT {
     });
 
     assertCachedForItsTtl("newer");
+  }
+
+  @Test
+  void put_thatTheOutboxRecords_keepsItsTtl() throws SQLException {
+    DataSource database = new DriverManagerDataSource("jdbc:h2:mem:deferred;DB_CLOSE_DELAY=-1");
+    Outbox.createTable(database);
+    var manager = new DataSourceTransactionManager(database);
+    try (Instance app =
+        new Instance(
+            redis.port(),
+            context -> {
+              context.registerBean(DataSource.class, () -> database);
+              context.registerBean(DataSourceTransactionManager.class, () -> manager);
+            },
+            "paddock.defaults.time-to-live=1h",
+            "paddock.outbox.enabled=true")) {
+      new TransactionTemplate(manager).executeWithoutResult(_ -> app.library.save(KEY, "new"));
+      assertCachedForItsTtl("new");
+
+      new TransactionTemplate(manager)
+          .executeWithoutResult(_ -> {
+            app.library.evict(KEY);
+            app.cache("books").put(KEY, "newer");
+          });
+      assertCachedForItsTtl("newer");
+    }
   }
 
   @Test

@@ -228,6 +228,9 @@ final class DropInManagerIT {
             cache.get(2, () -> tenant);
             engine.get(3, key -> tenant);
             engine.refresh(4, (key, load) -> tenant).join();
+            context
+                .getBean(TransactionTemplate.class)
+                .executeWithoutResult(_ -> cache.put(5, tenant));
           }
           TENANT.set("a");
           cache.clear();
@@ -242,7 +245,7 @@ final class DropInManagerIT {
               });
           for (String tenant : tenants) {
             TENANT.set(tenant);
-            for (int key = 1; key <= 4; key++) {
+            for (int key = 1; key <= 5; key++) {
               assertThat(cache.get(key, String.class))
                   .isEqualTo(tenant.equals("kept") ? tenant : null);
             }
