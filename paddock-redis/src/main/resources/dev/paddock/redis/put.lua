@@ -15,8 +15,7 @@
 --            and the client publishes the message itself.
 -- Invariant  Once the value is stored, no load that got its lease earlier can store its result. If
 --            an invalidation has paused new leases (a hold-off), that pause continues. A deferred
---            put that another write has overtaken stays fresh only briefly, unless the stored value
---            is equal.
+--            put that another write has overtaken expires soon, unless the stored value is equal.
 
 --#include common.lua
 --#include rules.lua
@@ -41,11 +40,14 @@ if deferred_epoch ~= '' and (deferred_epoch == NO_EPOCH or record.epoch ~= defer
   local header = read_header()
   if deferred_epoch == NO_EPOCH or not header or header.epoch ~= deferred_epoch then
     -- Redis cannot tell which transaction committed last. That does not matter if both values are
-    -- equal, as when many requests have missed together and each puts what it has read.
+    -- equal.
     local fresh_until = now + SHORT_TTL
     if header and header.soft_expiry > fresh_until
       and content_of(read('GET', value_key)) == content_of(bytes) then
       fresh_until = header.soft_expiry
+    elseif ttl + 0 > SHORT_TTL then
+      -- Like an evicted value, this one must not be served as a stale one.
+      ttl = to_digits(SHORT_TTL)
     end
     if parse_number(sub(bytes, 16, 31)) > fresh_until then
       bytes = sub(bytes, 1, 15) .. zero_pad(fresh_until, 16) .. sub(bytes, 32)

@@ -131,6 +131,32 @@ final class DeferredPutsIT {
   }
 
   @Test
+  void puts_ofRequestsThatMissedTogether_keepTheirTtl_evenIfTheirValuesDiffer() {
+    assertThat(books().get(KEY)).isNull();
+    assertThat(there.cache("books").get(KEY)).isNull();
+
+    TRANSACTION.executeWithoutResult(_ -> {
+      books().put(KEY, "read at 10:00");
+      afterCommit(() ->
+          TRANSACTION.executeWithoutResult(_ -> there.cache("books").put(KEY, "read at 10:01")));
+    });
+
+    assertCachedForItsTtl("read at 10:00");
+  }
+
+  @Test
+  void put_thatIsOvertaken_isNotServedAsAStaleValue() {
+    try (Instance app = new Instance(redis.port(), "paddock.defaults.serve-stale-for=1h")) {
+      TRANSACTION.executeWithoutResult(_ -> {
+        app.library.save(KEY, "old");
+        afterCommit(() -> Change.EVICT.commitOn(there));
+      });
+
+      eventually(() -> redis.console().command("EXISTS", "books:" + KEY).equals(0L));
+    }
+  }
+
+  @Test
   void put_whileAnotherRequestLoadsTheOldRow_keepsItsTtl() {
     TRANSACTION.executeWithoutResult(_ -> {
       here.library.save(KEY, "new");
