@@ -13,13 +13,14 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
 import java.io.File;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -66,14 +67,13 @@ public final class Aftermath implements AutoCloseable {
 
   /** The JVM opens descriptors for good when a virtual thread first waits for a socket. */
   private static void startPollers() {
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var _ =
-          threads.submit(() -> {
-            try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-              socket.setSoTimeout(1);
-              return socket.accept();
-            }
-          });
+    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Thread waiter = Thread.startVirtualThread(new FutureTask<>(socket::accept));
+      while (waiter.isAlive() && waiter.getState() != Thread.State.WAITING) {
+        Thread.yield();
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
