@@ -19,19 +19,22 @@ public interface PutCommitter<K, V> {
   }
 
   /**
-   * Prepares a put that waits for the commit. The future must complete before the commit. It never
-   * fails, and may complete on an I/O thread.
+   * Prepares a put just before the commit that it waits for. The future never fails, and may
+   * complete on an I/O thread.
    */
   CompletableFuture<DeferredPut> deferPut(K key);
 
   /**
    * Like {@link Cache#put}, but the value does not stay cached if another write has come since
    * {@link #deferPut}. That write may belong to a transaction that committed later.
+   *
+   * @param deferred null for a plain put
    */
-  void commitPut(K key, @Nullable V value, CallOptions<K, V> options, DeferredPut deferred);
+  void commitPut(
+      K key, @Nullable V value, CallOptions<K, V> options, @Nullable DeferredPut deferred);
 
   CompletableFuture<@Nullable Void> commitPutAsync(
-      K key, @Nullable V value, CallOptions<K, V> options, DeferredPut deferred);
+      K key, @Nullable V value, CallOptions<K, V> options, @Nullable DeferredPut deferred);
 
   /**
    * Follows up on puts that did not wait for the commit. Another caller may have invalidated such a

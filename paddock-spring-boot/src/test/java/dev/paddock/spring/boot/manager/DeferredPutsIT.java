@@ -10,13 +10,19 @@ import static dev.paddock.spring.boot.fixture.Library.later;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.paddock.jdbc.Outbox;
+import dev.paddock.redis.internal.store.StoredForm;
+import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.PaddockCacheCustomizer;
 import dev.paddock.spring.boot.fixture.Instance;
+import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -92,14 +98,22 @@ final class DeferredPutsIT {
 
           @Override
           public void afterCommit() {
-            later(
-                    () -> {
-                      work.run();
-                      return true;
-                    })
-                .join();
+            elsewhere(work);
           }
         });
+  }
+
+  /** Waits for the put's epoch first, which on a slow machine may begin only after the commit. */
+  private static void overtakeWith(Change change) {
+    byte[] leaseKey = StoredForm.fillLeaseKey(StoreKey.of("books:" + KEY));
+    afterCommit(() -> {
+      eventually(() -> (Long) redis.console().command("STRLEN", leaseKey) > 1);
+      change.commitOn(there);
+    });
+  }
+
+  private static void elsewhere(Runnable work) {
+    CompletableFuture.runAsync(work, Thread::startVirtualThread).join();
   }
 
   private static void assertCachedForItsTtl(String value) {
@@ -114,7 +128,7 @@ final class DeferredPutsIT {
   void put_thatALaterCommitOvertakes_doesNotStayCached(Change change) {
     TRANSACTION.executeWithoutResult(_ -> {
       here.library.save(KEY, "old");
-      afterCommit(() -> change.commitOn(there));
+      overtakeWith(change);
     });
 
     eventually(() -> here.library.find(KEY, () -> "new").equals("new"));
@@ -124,7 +138,7 @@ final class DeferredPutsIT {
   void put_thatAnEqualValueOvertakes_keepsItsTtl() {
     TRANSACTION.executeWithoutResult(_ -> {
       here.library.save(KEY, "new");
-      afterCommit(() -> Change.PUT.commitOn(there));
+      overtakeWith(Change.PUT);
     });
 
     assertCachedForItsTtl("new");
@@ -149,7 +163,7 @@ final class DeferredPutsIT {
     try (Instance app = new Instance(redis.port(), "paddock.defaults.serve-stale-for=1h")) {
       TRANSACTION.executeWithoutResult(_ -> {
         app.library.save(KEY, "old");
-        afterCommit(() -> Change.EVICT.commitOn(there));
+        overtakeWith(Change.EVICT);
       });
 
       eventually(() -> redis.console().command("EXISTS", "books:" + KEY).equals(0L));
@@ -232,15 +246,71 @@ final class DeferredPutsIT {
   }
 
   @Test
-  void put_thatRedisRejectsBeforeTheCommit_doesNotFailTheTransaction_orStayCached() {
+  void put_afterItsOwnTransactionsNativeWrite_keepsItsTtl() {
+    @SuppressWarnings("unchecked")
+    var engine = (dev.paddock.Cache<Object, Object>) books().getNativeCache();
+    List<Runnable> writes =
+        List.of(() -> engine.put(KEY, "old"), () -> engine.invalidate(KEY), engine::clear);
+    for (Runnable write : writes) {
+      TRANSACTION.executeWithoutResult(_ -> {
+        write.run();
+        here.library.save(KEY, "new");
+      });
+
+      assertCachedForItsTtl("new");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void put_afterAChangeThatCommitsDuringItsTransaction_keepsItsTtl(Change change) {
     TRANSACTION.executeWithoutResult(_ -> {
-      redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
-      try {
-        here.library.save(KEY, "old");
-      } finally {
+      here.library.save(KEY, "newer");
+      elsewhere(() -> change.commitOn(there));
+    });
+
+    assertCachedForItsTtl("newer");
+  }
+
+  @Test
+  void put_thatRollsBack_leavesNothingInRedis() {
+    TRANSACTION.executeWithoutResult(status -> {
+      here.library.save("undone", "new");
+      status.setRollbackOnly();
+    });
+
+    assertThat((List<?>) redis.console().command("KEYS", "*undone*")).isEmpty();
+  }
+
+  @Test
+  void put_whileRedisIsFrozen_doesNotHoldUpTheCommit() {
+    redis.pause();
+    try {
+      // The command timeout is a minute.
+      assertTimeoutPreemptively(
+          Duration.ofSeconds(30),
+          () ->
+              TRANSACTION.executeWithoutResult(_ -> {
+                here.library.save(KEY, "new");
+                afterCommit(redis::resume);
+              }));
+    } finally {
+      redis.resume();
+    }
+
+    assertCachedForItsTtl("new");
+  }
+
+  @Test
+  void put_whosePreparationRedisRejects_commits_butDoesNotStayCached() {
+    redis.console().command("CONFIG", "SET", "min-replicas-to-write", "1");
+    TRANSACTION.executeWithoutResult(_ -> {
+      here.library.save(KEY, "old");
+      afterCommit(() -> {
+        eventually(() -> !ProtectionContext.problems(here.context.getBeanFactory()).isEmpty());
         redis.console().command("CONFIG", "SET", "min-replicas-to-write", "0");
-      }
-      afterCommit(() -> Change.PUT.commitOn(there));
+        Change.PUT.commitOn(there);
+      });
     });
 
     eventually(() -> here.library.find(KEY, () -> "new").equals("new"));
