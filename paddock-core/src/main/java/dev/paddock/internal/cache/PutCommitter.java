@@ -19,8 +19,8 @@ public interface PutCommitter<K, V> {
   }
 
   /**
-   * Prepares a put just before the commit that it waits for. The future never fails, and may
-   * complete on an I/O thread.
+   * Prepares a put just before the commit that it waits for. The future completes soon, never
+   * fails, and may complete on an I/O thread.
    */
   CompletableFuture<DeferredPut> deferPut(K key);
 

@@ -13,11 +13,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.paddock.jdbc.Outbox;
-import dev.paddock.redis.internal.store.StoredForm;
-import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.PaddockCacheCustomizer;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -103,13 +100,8 @@ final class DeferredPutsIT {
         });
   }
 
-  /** Waits for the put's epoch first, which on a slow machine may begin only after the commit. */
   private static void overtakeWith(Change change) {
-    byte[] leaseKey = StoredForm.fillLeaseKey(StoreKey.of("books:" + KEY));
-    afterCommit(() -> {
-      eventually(() -> (Long) redis.console().command("STRLEN", leaseKey) > 1);
-      change.commitOn(there);
-    });
+    afterCommit(() -> change.commitOn(there));
   }
 
   private static void elsewhere(Runnable work) {
@@ -283,7 +275,7 @@ final class DeferredPutsIT {
   }
 
   @Test
-  void put_whileRedisIsFrozen_doesNotHoldUpTheCommit() {
+  void put_whileRedisIsFrozen_doesNotHoldUpTheCommit_orStayCached() {
     redis.pause();
     try {
       // The command timeout is a minute.
@@ -291,14 +283,28 @@ final class DeferredPutsIT {
           Duration.ofSeconds(30),
           () ->
               TRANSACTION.executeWithoutResult(_ -> {
-                here.library.save(KEY, "new");
+                here.library.save(KEY, "old");
                 afterCommit(redis::resume);
               }));
     } finally {
       redis.resume();
     }
 
-    assertCachedForItsTtl("new");
+    eventually(() -> books().get(KEY, () -> "new").equals("new"));
+  }
+
+  @Test
+  void put_afterAnEarlierTransactionReadItsOwnPut_isStillChecked() {
+    TRANSACTION.executeWithoutResult(_ -> {
+      books().put(KEY, "oldest");
+      assertThat(books().get(KEY)).isNull();
+    });
+    TRANSACTION.executeWithoutResult(_ -> {
+      books().put(KEY, "old");
+      overtakeWith(Change.PUT);
+    });
+
+    eventually(() -> here.library.find(KEY, () -> "new").equals("new"));
   }
 
   @Test
@@ -307,7 +313,6 @@ final class DeferredPutsIT {
     TRANSACTION.executeWithoutResult(_ -> {
       here.library.save(KEY, "old");
       afterCommit(() -> {
-        eventually(() -> !ProtectionContext.problems(here.context.getBeanFactory()).isEmpty());
         redis.console().command("CONFIG", "SET", "min-replicas-to-write", "0");
         Change.PUT.commitOn(there);
       });
