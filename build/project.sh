@@ -4,7 +4,7 @@
 # Facts about the project and its dependencies, for scripts to source.
 # shellcheck shell=bash disable=SC2034
 
-released_commit=9fea2fbd09f61f9de425ef8c8e2979926c7e6a5a
+released_commit=05136656627c3be93e87599f4a44a1f5b4ec9f13
 
 # Maven options that build jars without compiling tests or linting.
 jars_only=(-Dmaven.test.skip=true -DskipITs -Dchecks=off -Dspotless.check.skip -Denforcer.skip)
