@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Marks;
+import dev.paddock.spring.boot.fixture.RedisKeys;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
 import dev.paddock.testkit.RedisServerProcess;
 import java.lang.reflect.Proxy;
@@ -222,7 +223,7 @@ final class AdoptedWritesIT {
       old.awaitRuns(1);
 
       write.accept(id);
-      eventually(() -> keys("pdk:*" + id).isEmpty());
+      eventually(() -> RedisKeys.withoutMarks(redis, "pdk:*" + id).isEmpty());
       old.release();
 
       assertThat(load.join()).isEqualTo("old");

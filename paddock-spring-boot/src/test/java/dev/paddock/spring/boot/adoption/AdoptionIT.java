@@ -30,6 +30,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.fixture.PooledJedis;
+import dev.paddock.spring.boot.fixture.RedisKeys;
 import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
@@ -214,13 +215,13 @@ final class AdoptionIT {
           here.twoCaches(
               "1",
               () -> {
-                assertThat(redis.console().command("DBSIZE")).as("leases").isEqualTo(2L);
+                assertThat(RedisKeys.withoutMarks(redis, "*")).as("leases").hasSize(2);
                 eviction.run();
-                eventually(() -> redis.console().command("DBSIZE").equals(0L));
+                eventually(() -> RedisKeys.withoutMarks(redis, "*").isEmpty());
                 return "old";
               });
       assertThat(loaded).isEqualTo("old");
-      assertThat(redis.console().command("DBSIZE")).isEqualTo(0L);
+      assertThat(RedisKeys.withoutMarks(redis, "*")).isEmpty();
     }
   }
 
