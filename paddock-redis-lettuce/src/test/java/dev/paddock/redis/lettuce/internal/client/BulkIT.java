@@ -67,10 +67,10 @@ final class BulkIT {
 
   @BeforeEach
   void learnScripts() {
-    server.console().command("FLUSHALL");
     Cache<String, String> cache = cache();
-    cache.getAll(keys(1), loader());
-    cache.invalidate("k0");
+    cache.getAll(List.of("warm-up"), loader());
+    cache.invalidate("warm-up");
+    server.console().command("FLUSHALL");
     loads.clear();
     runs.set(0);
   }
