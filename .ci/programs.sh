@@ -41,7 +41,7 @@ export PADDOCK_CHROMIUM=${PADDOCK_CHROMIUM:-chromium}
 # Not under target: the second pass of the tests runs in a copy without it.
 export PADDOCK_SERVERS=${PADDOCK_SERVERS:-${XDG_CACHE_HOME:-$HOME/.cache}/paddock-test-servers}
 mkdir -p "$PADDOCK_SERVERS"
-.ci/other-servers "$PADDOCK_SERVERS" || echo "No Redis 8 and Valkey 8 to test against." >&2
+.ci/other-servers "$PADDOCK_SERVERS" || echo "Some versions of Redis and Valkey are missing." >&2
 
 # Debian has no MySQL: its mysqld is MariaDB.
 if [ -z "${PADDOCK_MYSQL:-}" ] && command -v micromamba >/dev/null; then

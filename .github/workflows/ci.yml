@@ -72,7 +72,7 @@ jobs:
           java-version: 25
       - name: Put the wrapper's Maven on the PATH
         run: ./mvnw -B --version | sed -n 's|^Maven home. \(.*\)|\1/bin|p' >> "$GITHUB_PATH"
-      # .ci/run needs micromamba to install MySQL, Valkey 9 and Gradle.
+      # .ci/run needs micromamba to install MySQL, Redis 8.8, Valkey 9.1 and Gradle.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -210,7 +210,7 @@ final class DoctorTrialIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REDIS_8", "VALKEY_8"})
+  @EnumSource(names = {"REDIS_8_8", "VALKEY_9_1"})
   @Tag("full")
   void onEachServerRelease_doctorPassesWithThePrintedAclAndNamesRemovedRules(
       ServerRelease release) {

@@ -20,8 +20,8 @@ import java.util.Locale;
  * test is skipped.
  *
  * <p>Redis 7.0 is bundled. Your build must unpack Redis 6.2 into {@code target/redis-6.2}; without
- * that directory, the test fails. The other versions are the executables {@code redis-8} and {@code
- * valkey-8} in the directory named by the environment variable {@code PADDOCK_SERVERS}, or else in
+ * that directory, the test fails. The other versions are executables that {@code .ci/other-servers}
+ * installs, in the directory named by the environment variable {@code PADDOCK_SERVERS}, or else in
  * {@code target/servers}.
  *
  * @since 0.1.0
@@ -31,10 +31,12 @@ public enum ServerRelease {
   REDIS_6_2("redis_version:6.2."),
   /** Redis 7.0, which is bundled with the test kit. */
   REDIS_7_0("redis_version:7.0."),
-  /** Redis 8. */
-  REDIS_8("redis_version:8."),
-  /** Valkey 8. */
-  VALKEY_8("valkey_version:8.");
+  /** Redis 8.8. */
+  REDIS_8_8("redis_version:8.8."),
+  /** Valkey 8.1. */
+  VALKEY_8_1("valkey_version:8.1."),
+  /** Valkey 9.1. */
+  VALKEY_9_1("valkey_version:9.1.");
 
   private final String infoVersionPrefix;
 
@@ -79,8 +81,9 @@ public enum ServerRelease {
     return switch (this) {
       case REDIS_7_0 -> RedisServerProcess.bundled();
       case REDIS_6_2 -> findRedis62();
-      case REDIS_8 -> findOrSkipTest("redis-8");
-      case VALKEY_8 -> findOrSkipTest("valkey-8");
+      case REDIS_8_8 -> findOrSkipTest("redis-8.8");
+      case VALKEY_8_1 -> findOrSkipTest("valkey-8");
+      case VALKEY_9_1 -> findOrSkipTest("valkey-9.1");
     };
   }
 

@@ -6,7 +6,6 @@ package dev.paddock.clients;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.Cache;
 import dev.paddock.ExtensionOutcome;
@@ -16,9 +15,7 @@ import dev.paddock.Paddock;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisClusterProcess.SlotMigration;
 import dev.paddock.testkit.RedisServerProcess;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import dev.paddock.testkit.internal.ServerRelease;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
@@ -131,14 +128,10 @@ final class ManagedClusterIT extends ClientSuite {
   }
 
   @Test
-  void databasesOfAValkeyCluster_staySeparateAcrossReconnects() throws IOException {
-    Path valkey =
-        Path.of(System.getenv().getOrDefault("PADDOCK_SERVERS", "target/servers"), "valkey-9");
-    assumeTrue(Files.isExecutable(valkey), "no valkey-9 in PADDOCK_SERVERS: see .ci/other-servers");
+  void databasesOfAValkeyCluster_staySeparateAcrossReconnects() {
     RedisServerProcess node =
         closing(
-            RedisServerProcess.start(
-                valkey,
+            ServerRelease.VALKEY_9_1.start(
                 "--cluster-enabled",
                 "yes",
                 "--cluster-databases",

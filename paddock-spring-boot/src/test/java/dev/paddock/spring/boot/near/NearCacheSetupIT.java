@@ -197,7 +197,7 @@ final class NearCacheSetupIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"REDIS_8", "VALKEY_8"})
+  @EnumSource(names = {"REDIS_8_8", "VALKEY_9_1"})
   void nearCache_onANewerServerInANonDefaultDatabase_isInvalidatedByFlushall(
       ServerRelease release) {
     try (RedisServerProcess server = release.start();
