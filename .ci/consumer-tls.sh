@@ -58,7 +58,7 @@ lock_over_tls() {
     -cp "$tls/classes:$(class_path_of "$1")" TakeLocks "${@:2}"
 }
 
-# Beside paddock-etcd, Lettuce and ZooKeeper run on Netty 4.2 instead of their own 4.1.
+# Beside paddock-etcd, Lettuce and ZooKeeper run on its version of Netty.
 lock_on_all_stores() { # PROJECT
   lock_over_tls "$1" "$redis_tls" "$etcd_tls" "$zookeeper_tls"
 }
@@ -75,12 +75,6 @@ check_tls() {
   lock_over_tls etcd-only "$etcd_tls"
   lock_over_tls zookeeper-only "$zookeeper_tls"
   lock_on_all_stores etcd-last
-}
-
-# Follows check_tls. Netty's native library works only with classes of its own version.
-check_own_epoll() {
-  class_path_of zookeeper-server | grep -qF netty-transport-classes-epoll-4.1.135.Final.jar ||
-    fail "paddock-zookeeper overrides the version of an application's own epoll dependency"
 }
 
 # Follows check_tls. Maven prefers paddock-etcd's path to HTTP/3 to Reactor Netty's, so an exclusion

@@ -13,8 +13,8 @@ home=$PWD
 # shellcheck source=build/test-lanes.sh
 . build/test-lanes.sh
 
-# The oldest and the newest supported version. The build's own lies between them.
-other_lettuces=(6.6.0.RELEASE 7.9.0.RELEASE)
+# The versions of Spring Boot 3.5 and 4.0. The build's own is the latest.
+other_lettuces=(6.6.0.RELEASE 6.8.2.RELEASE)
 # The quick tier leaves these to the next. Their POMs set ci.groups accordingly.
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
 late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application

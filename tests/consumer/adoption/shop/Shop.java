@@ -69,12 +69,11 @@ public class Shop {
     if (PADDOCK) {
       Extras.addTo(application);
     }
-    for (String redis : List.of("spring.redis", "spring.data.redis")) {
-      application.properties(
-          redis + ".host=127.0.0.1", redis + ".port=" + redisPort, redis + ".timeout=1m");
-    }
     return application
         .properties(
+            "spring.data.redis.host=127.0.0.1",
+            "spring.data.redis.port=" + redisPort,
+            "spring.data.redis.timeout=1m",
             "spring.main.web-application-type=" + web,
             "spring.main.banner-mode=off",
             "server.address=127.0.0.1",

@@ -49,7 +49,7 @@ final class DefaultTypingTest {
         JsonMapper.builder()
             .setDefaultTyping(
                 new StdTypeResolverBuilder(
-                    JsonTypeInfo.Value.from(ByClass.class.getAnnotation(JsonTypeInfo.class))))
+                    JsonTypeInfo.Value.from(ByClass.class.getAnnotation(JsonTypeInfo.class)), null))
             .build(),
         JsonMapper.builder().addMixIn(Object.class, ByClass.class).build());
   }

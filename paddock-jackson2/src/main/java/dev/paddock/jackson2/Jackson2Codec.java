@@ -81,9 +81,7 @@ import org.jspecify.annotations.Nullable;
  *       If the names differ, add a setter, or a hit has the field's initial value.
  * </ul>
  *
- * <p><b>Versions.</b> These rules need Jackson 2.19 or later, as in Spring Boot 3.5. The codec also
- * runs on 2.13 to 2.18, but they have no {@code isRequired}, and 2.13 (Spring Boot 2.7) coerces
- * numbers and booleans into text.
+ * <p><b>Versions.</b> The codec needs Jackson 2.19 or later, as in Spring Boot 3.5.
  *
  * <p><b>Switching to or from Jackson 3</b> ({@code paddock-jackson}) needs a new schema version.
  * The two give different names to properties such as {@code getURL()} and {@code getETag()}, so

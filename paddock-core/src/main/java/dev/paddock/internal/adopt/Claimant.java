@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param holdsLock whether the caller may hold a lock that a load needs; evaluated on any thread
  * @param mayWrite whether the caller may have an uncommitted change of the key's row; see {@link
  *     Grant#isUnshared}
- * @param sharesInProcess whether a caller that {@code mayWrite} still shares loads in its process,
- *     as it would without Paddock
  * @param hasDeferredPuts whether the caller has loaded values that will be stored at its commit
  * @param isTimed whether a time limit or circuit breaker around the call also measures its wait
  * @param observer is notified of the call's waits, unless its loader is an observer itself
@@ -35,13 +33,12 @@ public record Claimant(
     boolean loadsWithoutWaiting,
     BooleanSupplier holdsLock,
     boolean mayWrite,
-    boolean sharesInProcess,
     boolean hasDeferredPuts,
     boolean isTimed,
     @Nullable WaitObserver observer) {
   /** A caller of which nothing is known. The withers add to it. */
   public static final Claimant UNKNOWN =
-      new Claimant(null, null, false, 0, false, () -> false, false, false, false, false, null);
+      new Claimant(null, null, false, 0, false, () -> false, false, false, false, null);
 
   /**
    * A loader that supplies its caller's {@link Claimant}. Waiters get the loaded value only if that
@@ -95,12 +92,6 @@ public record Claimant(
     return copy.toClaimant();
   }
 
-  public Claimant withSharingInProcess(boolean sharesInProcess) {
-    Copy copy = new Copy(this);
-    copy.sharesInProcess = sharesInProcess;
-    return copy.toClaimant();
-  }
-
   public Claimant withDeferredPuts(boolean hasDeferredPuts) {
     Copy copy = new Copy(this);
     copy.hasDeferredPuts = hasDeferredPuts;
@@ -128,7 +119,6 @@ public record Claimant(
     boolean loadsWithoutWaiting;
     BooleanSupplier holdsLock;
     boolean mayWrite;
-    boolean sharesInProcess;
     boolean hasDeferredPuts;
     boolean isTimed;
     @Nullable WaitObserver observer;
@@ -141,7 +131,6 @@ public record Claimant(
       loadsWithoutWaiting = original.loadsWithoutWaiting;
       holdsLock = original.holdsLock;
       mayWrite = original.mayWrite;
-      sharesInProcess = original.sharesInProcess;
       hasDeferredPuts = original.hasDeferredPuts;
       isTimed = original.isTimed;
       observer = original.observer;
@@ -156,7 +145,6 @@ public record Claimant(
           loadsWithoutWaiting,
           holdsLock,
           mayWrite,
-          sharesInProcess,
           hasDeferredPuts,
           isTimed,
           observer);

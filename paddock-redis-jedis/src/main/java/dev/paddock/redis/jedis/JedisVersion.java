@@ -15,10 +15,7 @@ final class JedisVersion {
       Class.forName(CLASS_ADDED_IN_6_0, false, JedisVersion.class.getClassLoader());
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(
-          "Paddock needs Jedis 6.0 or later to open its own connections. Upgrade"
-              + " redis.clients:jedis if you can."
-              + " On Spring Boot, use paddock-spring-boot-adopt without paddock.leases.uri, so that"
-              + " Paddock uses the application's connections. Without Spring Boot, replace"
+          "Paddock needs Jedis 6.0 or later. Upgrade redis.clients:jedis, or replace"
               + " paddock-redis-jedis with paddock-redis-lettuce, which runs beside your Jedis",
           e);
     }

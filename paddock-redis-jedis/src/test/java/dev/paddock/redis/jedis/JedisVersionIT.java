@@ -34,9 +34,7 @@ final class JedisVersionIT {
           .cause()
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContainingAll(
-              "Jedis 6.0 or later",
-              "On Spring Boot, use paddock-spring-boot-adopt without paddock.leases.uri",
-              "Without Spring Boot, replace paddock-redis-jedis with paddock-redis-lettuce");
+              "Jedis 6.0 or later", "replace paddock-redis-jedis with paddock-redis-lettuce");
     } finally {
       Thread.currentThread().setContextClassLoader(usual);
     }

@@ -6,7 +6,7 @@
  * Stampede protection for {@code @Cacheable}, and distributed locks, in Spring Boot.
  *
  * <p>To protect the Redis caches that you already have, add the dependency {@code
- * dev.paddock:paddock-spring-boot-adopt}. It works on Spring Boot 2.7 to 4.2 and needs no property.
+ * dev.paddock:paddock-spring-boot-adopt}. It works on Spring Boot 3.5 to 4.2 and needs no property.
  * Paddock then <em>adopts</em> the caches of your {@code RedisCacheManager}:
  *
  * <ul>

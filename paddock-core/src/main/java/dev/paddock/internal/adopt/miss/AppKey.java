@@ -94,9 +94,9 @@ public interface AppKey<V> {
     return false;
   }
 
-  /** Returns which blocking callers share a load even without Paddock, because of a lock. */
-  default SharingScope lockScope() {
-    return SharingScope.CALLER;
+  /** Returns whether blocking callers share a load even without Paddock, because of a lock. */
+  default boolean sharesLoadsThroughLock() {
+    return false;
   }
 
   /** Returns whether the loaded value is stored only after the caller's transaction commits. */

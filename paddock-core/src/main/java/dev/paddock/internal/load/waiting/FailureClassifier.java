@@ -236,13 +236,10 @@ public final class FailureClassifier {
   }
 
   /**
-   * Recognizes a timeout that a failed JPA rollback has hidden. HikariCP closes a connection after
-   * a timeout, so the rollback fails without an SQL state, and Spring drops the original exception.
-   * Other broken connections match too, which is safe because they are not specific to a caller. A
-   * commit that violates a constraint has its own SQL state, and does not match.
-   *
-   * <p>A socket timeout is hidden in this way on any Spring Boot version, and a transaction's
-   * timeout on Spring Boot 3.3 with MySQL or MariaDB.
+   * Recognizes a socket timeout that a failed JPA rollback has hidden. HikariCP closes a connection
+   * after a timeout, so the rollback fails without an SQL state, and Spring drops the original
+   * exception. Other broken connections match too, which is safe because they are not specific to a
+   * caller. A commit that violates a constraint has its own SQL state, and does not match.
    */
   private static boolean hasLostItsConnection(Throwable failure) {
     Throwable cause = failure.getCause();

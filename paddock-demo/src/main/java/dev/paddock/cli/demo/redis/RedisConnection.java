@@ -96,7 +96,6 @@ public final class RedisConnection implements AutoCloseable {
               .socketOptions(SOCKET_OPTIONS)
               .topologyRefreshOptions(
                   ClusterTopologyRefreshOptions.builder()
-                      .enableAllAdaptiveRefreshTriggers()
                       .enablePeriodicRefresh(TOPOLOGY_REFRESH_PERIOD)
                       .build())
               .build());

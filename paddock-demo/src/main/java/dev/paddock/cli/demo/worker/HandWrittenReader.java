@@ -57,7 +57,7 @@ abstract class HandWrittenReader implements CacheReader {
   }
 
   final void store(CacheSpec spec, Leaderboard value) {
-    redis.psetex(valueKey(spec), CacheSpec.TIME_TO_LIVE_MILLIS, Json.write(value));
+    redis.set(valueKey(spec), Json.write(value), SetArgs.Builder.px(CacheSpec.TIME_TO_LIVE_MILLIS));
     database.addToTimeline(spec, STORED_EVENT, null);
   }
 
@@ -90,7 +90,7 @@ abstract class HandWrittenReader implements CacheReader {
 
   @Override
   public final void seedExpired(CacheSpec spec, Leaderboard value) throws InterruptedException {
-    redis.psetex(valueKey(spec), 1, Json.write(value));
+    redis.set(valueKey(spec), Json.write(value), SetArgs.Builder.px(1));
     while (redis.get(valueKey(spec)) != null) {
       TimeUnit.MILLISECONDS.sleep(1);
     }
@@ -221,7 +221,7 @@ abstract class HandWrittenReader implements CacheReader {
         }
         if (redis.exists(lockKey(spec)) == 0) {
           TimeUnit.MILLISECONDS.sleep(RACE_WINDOW_MILLIS);
-          redis.psetex(lockKey(spec), CacheSpec.TIME_TO_LIVE_MILLIS, "held");
+          redis.set(lockKey(spec), "held", SetArgs.Builder.px(CacheSpec.TIME_TO_LIVE_MILLIS));
           database.addToTimeline(spec, LOCK_TAKEN_EVENT, null);
           try {
             value = database.load(spec);
@@ -252,6 +252,7 @@ abstract class HandWrittenReader implements CacheReader {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // SETNX is the mistake that this recipe shows.
     public @Nullable Leaderboard read(CacheSpec spec, Deadline deadline) throws Exception {
       while (deadline.hasTimeLeft()) {
         Leaderboard value = readCached(spec);

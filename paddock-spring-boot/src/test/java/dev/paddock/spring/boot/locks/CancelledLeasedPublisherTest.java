@@ -221,7 +221,7 @@ final class CancelledLeasedPublisherTest {
     assertThat(isLocked()).isFalse();
   }
 
-  /** Spring 5.3 abandons a cancelled rollback, and never reports the transaction's completion. */
+  /** The manager abandons the cancelled rollback, and never reports the transaction's end. */
   @Test
   void cancel_duringTheRollbackOfFailedWork_freesTheLock() {
     startAndCancel(accounts.mono(Mono.error(new IllegalStateException("overdrawn"))));

@@ -35,7 +35,7 @@ enum ClusterClient {
   /** Locks and own caches open their own connections. */
   LETTUCE,
 
-  /** As up to Spring Boot 3.4. */
+  /** Locks and own caches borrow the factory's connections. */
   BORROWED_LETTUCE,
 
   /** Each command takes a connection from a pool that all shards share. */

@@ -39,16 +39,11 @@ final class NamedPropertiesTest {
       "(?<![\\w./-])((?:paddock|spring|management)(?:\\.(?:[a-z][a-z0-9-]*|<name>)(?![A-Za-z]))+)";
 
   /**
-   * Names that only look like properties: meters, spans, tags, Spring Boot 2.7's Redis prefix, and
-   * the misplaced prefix of which a message warns.
+   * Names that only look like properties: meters, spans, tags, and the misplaced prefix of which a
+   * message warns.
    */
   private static final Set<String> OTHER_NAMES =
-      Set.of(
-          "paddock.load",
-          "paddock.spring.loader",
-          "paddock.waiter",
-          "spring.redis",
-          "spring.paddock");
+      Set.of("paddock.load", "paddock.spring.loader", "paddock.waiter", "spring.paddock");
 
   private static final Set<String> known = new HashSet<>();
 

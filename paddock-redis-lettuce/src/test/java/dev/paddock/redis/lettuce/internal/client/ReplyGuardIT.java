@@ -52,10 +52,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests an application's client whose memory runs out. It also runs on Spring Boot 2.7's Lettuce
- * 6.1, so it may use no newer API.
- */
+/** Tests an application's client whose memory runs out. */
 @Tag("ci")
 @ParameterizedClass
 @EnumSource
@@ -146,6 +143,7 @@ final class ReplyGuardIT {
   }
 
   /** Connects to the server of this test's keys. The last of the channels is that connection's. */
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   private void connect() {
     if (client instanceof RedisClusterClient cluster) {
       var opened = cluster.connect();

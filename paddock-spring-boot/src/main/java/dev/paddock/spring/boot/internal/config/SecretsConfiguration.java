@@ -17,8 +17,7 @@ import org.springframework.core.env.Environment;
 
 /**
  * Hides the lock store's URI from the {@code env} and {@code configprops} endpoints if it has
- * credentials. Spring Boot 2.7 shows values by default, and does not recognize the password in
- * {@code redis://:password@host} or {@code redis-sentinel://user:password@host}.
+ * credentials. Spring Boot masks either all values or none, depending on {@code show-values}.
  */
 @ConditionalOnClass(SanitizingFunction.class)
 public final class SecretsConfiguration {

@@ -10,7 +10,6 @@ import dev.paddock.spring.boot.internal.WeakIdentityMap;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
-import dev.paddock.spring.boot.internal.connection.TimeoutAdvice;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
@@ -116,9 +115,8 @@ public final class CoordinatedCaches {
           property,
           new IllegalStateException(
               "loads are coordinated in Redis, which needs exactly one RedisConnectionFactory"
-                  + " bean, or a primary one. Add spring-boot-starter-data-redis and set "
-                  + TimeoutAdvice.REDIS_PROPERTY_PREFIX
-                  + ".*, or with Redisson define a RedissonConnectionFactory"));
+                  + " bean, or a primary one. Add spring-boot-starter-data-redis and set"
+                  + " spring.data.redis.*, or with Redisson define a RedissonConnectionFactory"));
     }
     factory = found;
     getOrRenewState(found);

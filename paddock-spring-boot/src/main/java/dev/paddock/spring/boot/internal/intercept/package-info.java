@@ -10,8 +10,7 @@
  *       its {@code MethodLoad}. {@code AsyncLoadAdapter} adapts futures and publishers.
  *   <li>{@code EvictingMethod} revokes the leases of loads that began after a {@code
  *       beforeInvocation} eviction.
- *   <li>{@code HookedCache} supports older Spring versions, and {@code SyncCacheOperationSource} an
- *       application's own interceptor.
+ *   <li>{@code SyncCacheOperationSource} supports an application's own interceptor.
  * </ul>
  */
 @NullMarked

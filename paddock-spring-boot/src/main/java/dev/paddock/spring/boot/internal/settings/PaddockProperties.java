@@ -25,8 +25,7 @@ import org.springframework.boot.context.properties.NestedConfigurationProperty;
  * applies.
  *
  * <p>These classes are mutable beans, and are not thread-safe. Records would not do, because a
- * Spring Cloud refresh does not rebind them, and Spring Boot 2.7's {@code configprops} endpoint
- * does not show their values.
+ * Spring Cloud refresh does not rebind them.
  */
 @ConfigurationProperties(prefix = "paddock", ignoreUnknownFields = false)
 public final class PaddockProperties {

@@ -31,9 +31,8 @@ import reactor.util.context.ContextView;
  *   <li>The transaction has completed.
  *   <li>The method's publisher was cancelled, which means that Spring rolls back. The lock does not
  *       wait for the rollback, because an immediate retry would then find it taken.
- *   <li>The method's publisher failed. The lock does not wait for this rollback either, because
- *       Spring 5.3 never reports its end after a cancellation. If Spring commits despite the error,
- *       the watch starts again.
+ *   <li>The method's publisher failed. The lock does not wait for this rollback either, for the
+ *       same reason. If Spring commits despite the error, the watch starts again.
  * </ul>
  *
  * <p>If another thread is sending a statement during the cancellation, the database may receive it

@@ -26,8 +26,7 @@ import org.springframework.util.ClassUtils;
  * discards unsaved changes, so it is left out if a collection is loaded or a change is unsaved.
  * Other entities are left alone, or a loop that locks each row would read them all each time.
  *
- * <p>It calls Hibernate by reflection, because the signatures differ between its versions, and
- * between {@code javax.persistence} and {@code jakarta.persistence}.
+ * <p>It calls Hibernate by reflection, because the signatures differ between its versions.
  */
 public final class OpenSessions {
   private static final @Nullable OpenSessions INSTANCE = createIfHibernateIsPresent();

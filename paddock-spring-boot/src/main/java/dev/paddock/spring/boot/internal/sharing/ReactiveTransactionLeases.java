@@ -105,7 +105,7 @@ public final class ReactiveTransactionLeases {
 
     @Override
     public Mono<Void> beforeCompletion() {
-      // Spring 5.3 never reports the end of a rollback that was cancelled.
+      // Release the locks even if the transaction manager never reports the end.
       var unused = ended.completeOnTimeout(false, MAX_COMPLETION_SECONDS, TimeUnit.SECONDS);
       return Mono.empty();
     }

@@ -28,9 +28,7 @@ final class CacheSource {
   final boolean hasUnresolvedProxy;
   final boolean isInProcess;
   final @Nullable RedisCacheWriter adoptedWriter;
-
-  /** Computed on demand, because older versions of Spring have no asynchronous writers. */
-  private final Supplier<Boolean> protectsAsyncResults;
+  private final List<RedisCacheWriter> writers;
 
   /** Computed on demand, because it calls managers that may work only during a request. */
   private final Supplier<Boolean> mayCreateNonRedisCaches;
@@ -41,11 +39,8 @@ final class CacheSource {
     hasOwnCache = graph.nodesOfType(OwnCacheMarker.class).findAny().isPresent();
     hasUnresolvedProxy = graph.hasUnresolvedProxy();
     isInProcess = CoordinatedCaches.isInProcess(graph);
-    List<RedisCacheWriter> writers =
-        graph.writerFields().stream().map(CacheGraph.WriterField::writer).toList();
+    writers = graph.writerFields().stream().map(CacheGraph.WriterField::writer).toList();
     adoptedWriter = writers.stream().filter(AdoptedWriter::isAdopted).findFirst().orElse(null);
-    protectsAsyncResults =
-        Beans.memoize(() -> writers.stream().anyMatch(AdoptedWriter::protectsAsyncResults));
     List<CacheManager> managers = graph.nodesOfType(CacheManager.class).toList();
     hasManager = !managers.isEmpty();
     mayCreateNonRedisCaches =
@@ -57,7 +52,7 @@ final class CacheSource {
   }
 
   boolean protectsAsyncResults() {
-    return protectsAsyncResults.get();
+    return writers.stream().anyMatch(AdoptedWriter::protectsAsyncResults);
   }
 
   /** Guesses that a non-Redis manager creates caches on demand if it has none yet. */

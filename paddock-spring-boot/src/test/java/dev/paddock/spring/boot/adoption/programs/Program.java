@@ -153,8 +153,7 @@ record Program(List<String> keys, List<Step> steps) {
       List<Result> results = new ArrayList<>(List.of(Result.TEXT, Result.DRAFT, Result.EXCEPTION));
       if (setup != CacheSetup.LENIENT) {
         results.add(Result.NULL);
-      } else if (action != Action.FIND_SYNC && nested.isEmpty()) {
-        // Before Spring Boot 3.4, only Paddock passes a sync method's failed put to the handler.
+      } else if (nested.isEmpty()) {
         // If an outer method's put fails, only plain Spring has stored the nested result.
         results.addAll(List.of(Result.NULL, Result.UNWRITABLE));
       }

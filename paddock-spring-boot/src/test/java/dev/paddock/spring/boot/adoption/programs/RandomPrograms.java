@@ -7,8 +7,6 @@ package dev.paddock.spring.boot.adoption.programs;
 import dev.paddock.spring.boot.adoption.programs.Program.Step;
 import java.util.List;
 import java.util.Random;
-import org.springframework.boot.logging.LogLevel;
-import org.springframework.boot.logging.LoggingSystem;
 
 /**
  * Runs random {@link Program}s with and without Paddock, and compares what each step did. {@code
@@ -19,18 +17,6 @@ public final class RandomPrograms {
   private static final int PROGRAMS = 100;
 
   private RandomPrograms() {}
-
-  /**
-   * Compares every setup. The arguments are the port of a Redis that may be emptied, and the seed.
-   */
-  public static void main(String[] args) {
-    // Without Spring Boot's setup, Logback would print every command.
-    LoggingSystem.get(RandomPrograms.class.getClassLoader()).setLogLevel(null, LogLevel.WARN);
-    for (CacheSetup setup : CacheSetup.values()) {
-      compare(Integer.parseInt(args[0]), setup, Long.parseLong(args[1]));
-    }
-    System.out.println("The programs agree.");
-  }
 
   /** Throws an {@link AssertionError} at the first difference that the manual does not allow. */
   public static void compare(int redisPort, CacheSetup setup, long seed) {

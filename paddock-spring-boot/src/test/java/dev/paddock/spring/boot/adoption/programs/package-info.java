@@ -5,9 +5,6 @@
 /**
  * Compares programs of nested calls and transactions with and without Paddock. {@code
  * RandomPrograms} draws each {@code Program}, and runs it on two {@code Application}s.
- *
- * <p>{@code .ci/consumer} compiles this package by itself, so it must use no test library, and only
- * the API that Spring Boot 2.7 has.
  */
 @NullMarked
 package dev.paddock.spring.boot.adoption.programs;
