@@ -35,6 +35,7 @@ import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("try") // Scopes are opened only so that they get closed.
@@ -311,6 +312,7 @@ final class PaddockObservationsTest {
   }
 
   @Test
+  @Tag("ci") // It waits for the default maxWait.
   void waitThatTimesOut_isObservedAsTimedOut() throws Exception {
     assertThat(keyValues(waitBehind(posts, source -> {})))
         .isEqualTo(Map.of("cache", "posts", "end", "timed_out"));

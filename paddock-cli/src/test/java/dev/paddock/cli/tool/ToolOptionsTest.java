@@ -54,7 +54,7 @@ final class ToolOptionsTest {
   }
 
   private static RedisCredentials credentials(RedisURI uri) {
-    return uri.getCredentialsProvider().resolveCredentials().block();
+    return uri.getCredentialsProviderAsync().resolveCredentialsAsync().toCompletableFuture().join();
   }
 
   @Test

@@ -64,6 +64,7 @@ final class TokenRotationIT extends ClientSuite {
     until(() -> server.console().text("CLIENT", "LIST", "TYPE", "pubsub").contains("user=new"));
   }
 
+  @SuppressWarnings("deprecation") // Deprecated in Lettuce 7.9, but 6.6 lacks the replacement.
   private static Stores lettuce(int port) {
     Sinks.Many<RedisCredentials> tokens =
         Sinks.many().replay().latestOrDefault(RedisCredentials.just("old", "token-old"));

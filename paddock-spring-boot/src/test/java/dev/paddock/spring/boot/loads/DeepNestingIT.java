@@ -38,6 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.annotation.Cacheable;
+import org.springframework.data.redis.cache.RedisCacheManager;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -232,6 +233,23 @@ final class DeepNestingIT {
 
       app.awaitIdle();
       assertThat(app.library.find("1", () -> "committed")).isEqualTo("committed");
+    }
+  }
+
+  @Test
+  void deepSyncCall_onATransactionAwareCache_storesBeforeTheCommit_asInPlainSpring() {
+    var aware =
+        Instance.manager(factory -> RedisCacheManager.builder(factory).transactionAware().build());
+    try (Instance app = new Instance(redis.port(), aware)) {
+      Query readTwice =
+          () ->
+              TRANSACTION.execute(_ -> {
+                app.library.sync("1", () -> "first");
+                app.awaitWrites();
+                return app.library.sync("1", () -> "second");
+              });
+
+      assertThat(deep(app.library::find, readTwice)).isEqualTo("first");
     }
   }
 
