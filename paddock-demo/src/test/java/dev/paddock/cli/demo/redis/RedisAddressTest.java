@@ -18,11 +18,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.publisher.Mono;
 
 final class RedisAddressTest {
   private static String user(RedisURI uri) {
-    return Mono.from(uri.getCredentialsProvider().resolveCredentials()).block().getUsername();
+    var credentials = uri.getCredentialsProviderAsync().resolveCredentialsAsync();
+    return credentials.toCompletableFuture().join().getUsername();
   }
 
   @ParameterizedTest
