@@ -43,7 +43,7 @@ quickstart_on() { # PROJECT
 }
 
 run_quickstarts() {
-  local framework
+  local framework old_annotations
   build_frameworks generate-sources
   compile_quickstart 's/jackson\.J/jackson2.J/; s/JacksonCodec/Jackson2Codec/' -cp "$(libraries_of no-framework)"
   for framework in dropwizard javalin ktor micronaut quarkus vertx; do
@@ -51,11 +51,12 @@ run_quickstarts() {
     quickstart_on "$framework"
   done
 
-  echo "== The quickstart with Jackson 3: on the module path, and on annotations 2.21 and 2.19"
-  build_frameworks -Dcodec=paddock-jackson -pl no-framework,dropwizard,quarkus generate-sources
+  echo "== The quickstart with Jackson 3: on the module path, in frameworks, and on annotations that are too old"
+  build_frameworks -Dcodec=paddock-jackson -pl no-framework,dropwizard,micronaut,quarkus generate-sources
   compile_quickstart '' -p "$(libraries_of no-framework)" "$frameworks/no-framework/src/main/java/module-info.java"
   quickstart -p "$frameworks/classes:$(libraries_of no-framework)" -m blog/blog.Quickstart
-  quickstart_on dropwizard
+  for framework in dropwizard micronaut quarkus; do quickstart_on "$framework"; done
+  old_annotations=$(libraries_of quarkus | tr : '\n' | grep -F jackson-annotations-2.21.jar)
   expect 'with paddock-jackson2' bash -c '! "$@"' - \
-    "$java" "${short_jvm[@]}" -cp "$frameworks/classes:$(libraries_of quarkus)" blog.Quickstart
+    "$java" "${short_jvm[@]}" -cp "$frameworks/classes:$old_annotations:$(libraries_of no-framework)" blog.Quickstart
 }
