@@ -11,7 +11,7 @@ concurrent_lanes=4
 # for all modules that no lane names.
 quick_lanes=(
   paddock-spring-boot
-  "tests/paddock-engine-tests paddock-cli paddock-cli-common paddock-demo paddock-zookeeper paddock-redis-jedis paddock-micrometer"
+  "tests/paddock-engine-tests paddock-zookeeper paddock-redis-jedis paddock-micrometer paddock-jackson2 paddock-etcd"
   others
 )
 ci_lanes=(

@@ -19,6 +19,7 @@ other_lettuces=(6.6.0.RELEASE 6.8.2.RELEASE)
 late_modules=tests/paddock-compatibility-tests,tests/paddock-kotlin,tests/paddock-spring-boot-compat
 late_modules+=,tests/paddock-incident-tests,tests/paddock-jpa-application
 late_modules+=,tests/paddock-tutorial,tools/paddock-soak,examples/trending-posts
+late_modules+=,paddock-cli,paddock-cli-common,paddock-demo,tools/paddock-simulation
 full_only_module=tools/paddock-benchmarks
 # Kotlin has no linter here, and is compiled again in every run, so only its tests build it.
 kotlin_module=tests/paddock-kotlin

@@ -191,10 +191,10 @@ final class TestCommandTest {
   void modulesSkippedByTheQuickTier_areTestedByTheCiTier() throws Exception {
     run(0);
     assertThat(skipped())
-        .contains("spring-boot-compat", "trending-posts: left to ./paddock test --ci");
+        .contains("spring-boot-compat", "paddock-simulation: left to ./paddock test --ci");
     String leftOut = mavenCalls("quick").get(0).replaceAll(".* -pl (\\S+) .*", "$1");
     assertThat(Stream.of(leftOut.replace("!", "").split(",", -1)).distinct())
-        .hasSize(9)
+        .hasSize(13)
         .filteredOn(module -> !module.equals("tools/paddock-benchmarks"))
         .allSatisfy(module ->
             assertThat(Path.of("..", module, "pom.xml")).content().contains("<ci.groups>!full<"));
@@ -207,7 +207,7 @@ final class TestCommandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"quick, 0, --no-lint, 9", "ci, 1, --ci, 1"})
+  @CsvSource({"quick, 0, --no-lint, 13", "ci, 1, --ci, 1"})
   void lanes_testEachModuleOnce_includingANewOne(
       String tier, int exitCode, String option, int leftOut) throws Exception {
     String pom =
