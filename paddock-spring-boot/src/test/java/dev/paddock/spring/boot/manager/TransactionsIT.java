@@ -251,12 +251,46 @@ final class TransactionsIT {
             cache(context).put(1L, 2);
           });
       assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
+    });
+  }
+
+  @Test
+  void put_thatRollsBack_leavesTheEarlierValue() {
+    run(context -> {
+      cache(context).put(1L, 2);
       transaction(context)
           .executeWithoutResult(status -> {
             cache(context).put(1L, 3);
             status.setRollbackOnly();
           });
       assertThat(cache(context).get(1L, Integer.class)).isEqualTo(2);
+    });
+  }
+
+  @Test
+  void putsOfTwoTransactions_thatReachRedisOutOfOrder_leaveAValueForItsWholeTtl() {
+    run(context -> {
+      Runnable laterTransaction =
+          () -> transaction(context).executeWithoutResult(_ -> cache(context).put(1L, 2));
+      transaction(context)
+          .executeWithoutResult(_ -> {
+            cache(context).put(1L, 1);
+            TransactionSynchronizationManager.registerSynchronization(
+                new TransactionSynchronization() {
+                  @Override
+                  public int getOrder() {
+                    return HIGHEST_PRECEDENCE;
+                  }
+
+                  @Override
+                  public void afterCommit() {
+                    CompletableFuture.runAsync(laterTransaction).join();
+                  }
+                });
+          });
+
+      assertThat(cache(context).get(1L, Integer.class)).isIn(1, 2);
+      assertThat((Long) redis().console().command("PTTL", "balances:1")).isGreaterThan(60_000);
     });
   }
 
