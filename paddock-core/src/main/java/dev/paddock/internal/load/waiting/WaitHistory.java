@@ -15,6 +15,7 @@ public final class WaitHistory {
   private int awaitedLoads;
   private long lastEpoch = StoredEntry.NO_EPOCH;
   private long lastSeq;
+  private boolean awaitedSecondLoad;
   private int localHedgeCount;
   private boolean retried;
 
@@ -23,10 +24,19 @@ public final class WaitHistory {
     return awaitedLoads;
   }
 
-  /** Counts a lease holder's load, unless it is already counted or is a hedge of a counted load. */
-  public void countLoad(long epoch, long seq, boolean hedge) {
+  /**
+   * Counts a lease holder's load, unless it is already counted or is a hedge of a counted load.
+   *
+   * @param second whether it is the second load after a write. That load belongs to the one whose
+   *     result it replaces, so it is not counted. Only one is exempt, which bounds the wait
+   */
+  public void countLoad(long epoch, long seq, boolean hedge, boolean second) {
     if (epoch != lastEpoch || (seq != lastSeq && !hedge)) {
-      awaitedLoads++;
+      if (second && awaitedLoads > 0 && !awaitedSecondLoad) {
+        awaitedSecondLoad = true;
+      } else {
+        awaitedLoads++;
+      }
     }
     lastEpoch = epoch;
     lastSeq = seq;

@@ -38,7 +38,8 @@ public final class WaitPolicy {
 
   /**
    * The most loads that a caller waits for when loads keep being revoked or interrupted. Once this
-   * limit is reached, the waiters in each process share a load of their own.
+   * limit is reached, the waiters in each process share a load of their own. One second load after
+   * a write does not count.
    */
   public static final int MAX_AWAITED_LOADS = 2;
 
