@@ -14,29 +14,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the demo's steady-traffic experiments, each of which takes 11 seconds of real time. */
-@Tag("full")
+@Tag("ci")
 final class SteadyTrafficIT {
   @TempDir private Path folder;
 
-  @Test
-  void demo_earlyRefreshLeavesNoReadWaiting_andTheOverloadedDatabaseRecoversUnlikeTheControl()
-      throws Exception {
+  /** Returns the rows of an experiment's control and of the experiment itself. */
+  private List<Row> run(String experiment) throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start()) {
       DemoJar.Run run =
           new DemoJar(folder, List.of())
-              .run("--only=early-refresh,overload", "--redis=" + server.uri(), "--json");
+              .run("--only=" + experiment, "--redis=" + server.uri(), "--json");
 
       assertThat(run.exitCode()).describedAs(run.err() + run.out()).isZero();
       List<Row> rows = run.json().experiments();
-      assertThat(rows)
-          .extracting(Row::name)
-          .containsExactly(
-              "early-refresh-control", "early-refresh", "overload-control", "overload");
-      assertThat(rows.get(1).observed()).contains("550 reads, and none had to wait");
-      assertThat(rows.get(2).observed()).startsWith("still down");
-      assertThat(rows.get(3).observed()).startsWith("recovered");
-      assertThat(rows.get(3).loads()).isLessThan(rows.get(2).loads());
+      assertThat(rows).extracting(Row::name).containsExactly(experiment + "-control", experiment);
       assertThat(server.console().snapshot()).isEmpty();
+      return rows;
     }
+  }
+
+  @Test
+  @Tag("full")
+  void earlyRefresh_leavesNoReadWaiting() throws Exception {
+    assertThat(run("early-refresh").getLast().observed())
+        .contains("550 reads, and none had to wait");
+  }
+
+  @Test
+  void overloadedDatabase_recoversUnlikeTheControl() throws Exception {
+    List<Row> rows = run("overload");
+
+    assertThat(rows.getFirst().observed()).startsWith("still down");
+    assertThat(rows.getLast().observed()).startsWith("recovered");
+    assertThat(rows.getLast().loads()).isLessThan(rows.getFirst().loads());
   }
 }

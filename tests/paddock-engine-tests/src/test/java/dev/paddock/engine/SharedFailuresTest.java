@@ -60,6 +60,18 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
     }
   }
 
+  static final class HiddenException extends RuntimeException {
+    HiddenException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
+  public static final class FactoryMadeException extends RuntimeException {
+    private FactoryMadeException(String message, Throwable cause) {
+      super(message, cause);
+    }
+  }
+
   private String secret() {
     return "secret of load " + loads;
   }
@@ -122,6 +134,26 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
         .hasMessageNotContaining("secret")
         .extracting("SQLState", "errorCode")
         .containsExactly("HY000", 3024);
+  }
+
+  @Test
+  void exceptionsWithoutAPublicClassOrConstructor_areCopiedToo() {
+    start(1);
+
+    List<Throwable> failures =
+        waitersFailures(() ->
+            new HiddenException(
+                secret(), new FactoryMadeException(secret(), new SQLTimeoutException())));
+
+    assertThat(failures)
+        .doesNotHaveDuplicates()
+        .allSatisfy(failure ->
+            assertThat(failure)
+                .isExactlyInstanceOf(HiddenException.class)
+                .hasMessageNotContaining("secret")
+                .cause()
+                .isExactlyInstanceOf(FactoryMadeException.class)
+                .hasMessageNotContaining("secret"));
   }
 
   @Test

@@ -35,10 +35,10 @@ public final class BlankFailure {
           "(java|(javax|jakarta)\\.persistence|org\\.springframework\\.(dao|jdbc|orm|transaction))"
               + "\\..*|org\\.hibernate\\.(exception\\..*|JDBCException|QueryTimeoutException)");
 
-  /** Prefers a constructor that takes a message, and then a short one. */
+  /** Prefers a public constructor, then one that takes a message, and then a short one. */
   private static final Comparator<Constructor<?>> BEST_CONSTRUCTOR_FIRST =
-      Comparator.<Constructor<?>, Boolean>comparing(
-              each -> !List.of(each.getParameterTypes()).contains(String.class))
+      Comparator.<Constructor<?>, Boolean>comparing(each -> !Modifier.isPublic(each.getModifiers()))
+          .thenComparing(each -> !List.of(each.getParameterTypes()).contains(String.class))
           .thenComparingInt(Constructor::getParameterCount);
 
   private interface Factory {
@@ -131,9 +131,9 @@ public final class BlankFailure {
   }
 
   private static @Nullable Plan planConstructorCall(Throwable model, @Nullable Plan cause) {
-    return Arrays.stream(model.getClass().getConstructors())
-        .filter(each -> each.canAccess(null))
+    return Arrays.stream(model.getClass().getDeclaredConstructors())
         .filter(each -> Arrays.stream(each.getParameterTypes()).allMatch(p -> canPass(p, cause)))
+        .filter(Constructor::trySetAccessible)
         .min(BEST_CONSTRUCTOR_FIRST)
         .map(best -> new Plan(model.getClass(), () -> construct(best, model, create(cause))))
         .orElse(null);
