@@ -33,6 +33,10 @@ public enum ConfirmLoads {
    */
   ALWAYS,
 
-  /** Never repeats a load, and does not notice the deletes of other clients. */
+  /**
+   * Never repeats a load, and does not notice the deletes of other clients. A thread that has just
+   * evicted a key shares other callers' loads of it, unless it is in a read-write Spring
+   * transaction. Use this if the source shows each change before its eviction, as for access tokens.
+   */
   NEVER
 }

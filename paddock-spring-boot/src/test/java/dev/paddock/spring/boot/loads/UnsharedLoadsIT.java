@@ -125,6 +125,37 @@ final class UnsharedLoadsIT extends FleetScenarios {
   }
 
   @ParameterizedTest
+  @EnumSource
+  void threadThatRemovedTheKey_withConfirmLoadsNever_sharesALoad(Removal removal) {
+    FleetKey key = cachedKey(Front.NEVER);
+    CompletableFuture<Held> reader = new CompletableFuture<>();
+    var retry =
+        later(() -> {
+          key.here().remove(removal);
+          reader.complete(load(key.here(), "shared"));
+          return key.here().read(() -> "own");
+        });
+
+    key.awaitWaiters(1);
+
+    assertThat(reader.join().end()).isEqualTo("shared");
+    assertThat(retry.join()).isEqualTo("shared");
+  }
+
+  @Test
+  void transactionThatEvictedTheKey_withConfirmLoadsNever_readsItsOwnRow() {
+    FleetKey key = cachedKey(Front.NEVER);
+
+    TRANSACTION.executeWithoutResult(_ -> {
+      key.here().remove(Removal.EVICT);
+      Held reader = load(key.here(), "old");
+
+      assertThat(key.here().read(() -> "new")).isEqualTo("new");
+      assertThat(reader.end()).isEqualTo("old");
+    });
+  }
+
+  @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "TRANSACTION_AWARE", "ASIDE", "OWN_MANAGER"})
   void readThatFollowsAnUnsharedLoad_isAHit(Front front) {
     for (int round = 0; round < 10; round++) {
