@@ -10,6 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.Otherwise;
+import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Grant;
 import java.io.IOException;
 import java.sql.SQLTimeoutException;
 import java.util.ArrayList;
@@ -120,5 +122,32 @@ final class LoadWarningsTest extends ClaimLoopFixture {
     fleet.advance(ofSeconds(7));
 
     assertThat(log).isEmpty();
+  }
+
+  /** Runs overlapping loads of the given keys, each in a read-write transaction. */
+  private void loadInTransactions(String... keys) {
+    AdoptedNode node = nodes.getFirst();
+    Claimant writing = Claimant.of("find", null).withMayWrite(true);
+    List<Grant> loads = new ArrayList<>();
+    for (String key : keys) {
+      loads.add(node.granted(node.protector.claim(AdoptedNode.bytes(key), true, null, writing)));
+    }
+    loads.forEach(load -> node.fill(load, "value"));
+    fleet.advance(ofSeconds(1));
+  }
+
+  @Test
+  void fourTransactionsThatLoadOneKeyTogether_logOneWarningNamingTheMethod() {
+    start(1);
+
+    loadInTransactions("a", "a", "a", "b", "b", "b");
+    assertThat(log).isEmpty();
+
+    loadInTransactions("c", "c", "c", "c");
+    assertThat(log).singleElement().asString().contains(" find ", "readOnly = true");
+
+    fleet.advance(ofSeconds(120));
+    loadInTransactions("d", "d", "d", "d", "d");
+    assertThat(log).hasSize(1);
   }
 }

@@ -27,7 +27,11 @@ public final class LoadWarnings {
   private static final System.Logger LOGGER = System.getLogger("dev.paddock");
   private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** How many unshared loads of one key must overlap in this process to cause a warning. */
+  private static final int MIN_PILED_UP_LOADS = 4;
+
   private enum Kind {
+    UNSHARED,
     HEDGED,
     UNSTORED,
     FAILING,
@@ -61,8 +65,25 @@ public final class LoadWarnings {
     emitExtraLoad(call, Cause.BYPASSED);
   }
 
-  public void reportUnsharedLoad(Call<?, ?> call) {
+  /**
+   * Reports an unshared load that runs beside another. It warns only once for each method, because
+   * the application may need those transactions.
+   *
+   * @param overlapping the number of the key's unshared loads in this process, including this one
+   */
+  public void reportUnsharedLoad(Call<?, ?> call, int overlapping) {
     emitExtraLoad(call, Cause.UNSHARED);
+    if (overlapping >= MIN_PILED_UP_LOADS
+        && !lastLoggedNanos.containsKey(List.of(WaitPolicy.methodOf(call), Kind.UNSHARED))) {
+      warn(
+          call,
+          Kind.UNSHARED,
+          () ->
+              "several callers run %s for one key at the same time. They share no load, because each"
+                  + " is in a read-write transaction or has just evicted the key. In Spring, mark"
+                  + " transactions that only read with @Transactional(readOnly = true). See"
+                  + " docs/guides/evictions.md#a-transaction-that-may-write-loads-alone");
+    }
   }
 
   public void reportHedge(Call<?, ?> call) {
