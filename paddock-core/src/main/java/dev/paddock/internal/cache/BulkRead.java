@@ -72,7 +72,6 @@ final class BulkRead<K, V> {
 
   private final Map<StoreKey, K> userKeys = new LinkedHashMap<>();
   private final Map<StoreKey, BulkKeyCall<K, V>> calls = new ConcurrentHashMap<>();
-  private final ChunkReader chunkReader;
   private final BulkLoad<K, V> foregroundLoad;
   private final BulkLoad<K, V> backgroundRefresh;
   private final SerialExecutor serialExecutor = new SerialExecutor(this::onInternalFailure);
@@ -111,10 +110,6 @@ final class BulkRead<K, V> {
     this.distinctKeys = List.copyOf(userKeys.keySet());
     this.unansweredKeyCount = new AtomicInteger(distinctKeys.size());
     this.loadingKeyCount = new AtomicInteger(distinctKeys.size());
-    // A near cache must count a key's invalidations before that key is read.
-    boolean mayReadAhead = cache.local().near() == null;
-    this.chunkReader =
-        new ChunkReader(engine.gateway(), distinctKeys, cache.config().maxBulkSize(), mayReadAhead);
     distinctKeys.stream()
         .filter(key -> LoadStack.isLoading(cache.space(), key))
         .forEach(keysOfEnclosingLoads::add);
@@ -174,7 +169,7 @@ final class BulkRead<K, V> {
       chunk.add(call);
     }
     foregroundLoad.expectKeysOf(chunk);
-    readPath.startChunk(chunk, chunkReader, from);
+    readPath.startChunk(chunk);
   }
 
   /** Starts the background refresh, now that all stale keys of the chunk are known. */
@@ -199,7 +194,6 @@ final class BulkRead<K, V> {
   }
 
   private boolean tryScheduleLoad(Call.Step load) {
-    chunkReader.onLoad();
     return cache.loadsOnExecutor() ? engine.execute(load::run) : tryScheduleStep(load);
   }
 

@@ -235,23 +235,14 @@ final class BulkTest {
   }
 
   @Test
-  void twentyCachedChunks_takeSixRoundTrips_withAtMostFourInProgress() {
-    var answer = getAll(nodeWithChunksOfTwo(keys(40), "cached"), keys(40));
+  void cachedChunks_areReadOneAtATime_soThatRedisBuffersOnlyOneReply() {
+    var answer = getAll(nodeWithChunksOfTwo(keys(8), "cached"), keys(8));
 
-    fleet.advance(Duration.ofMillis(19));
-    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 5L));
-    fleet.advance(Duration.ofMillis(41));
-    assertThat(result(answer)).hasSize(40);
-    assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", 20L));
-  }
-
-  @Test
-  void chunksOfLargeValues_areReadOneAtATime() {
-    var answer = getAll(nodeWithChunksOfTwo(keys(8), "x".repeat(1 << 20)), keys(8));
-
-    fleet.advance(Duration.ofMillis(39));
-    assertThat(answer).isNotDone();
-    fleet.advance(Duration.ofMillis(1));
+    for (long chunk = 1; chunk <= 4; chunk++) {
+      fleet.advance(Duration.ofMillis(9));
+      assertThat(fleet.redis.commandCounts()).isEqualTo(Map.of("MGET", chunk));
+      fleet.advance(Duration.ofMillis(1));
+    }
     assertThat(result(answer)).hasSize(8);
   }
 
