@@ -36,7 +36,8 @@ public enum ConfirmLoads {
   /**
    * Never repeats a load, and does not notice the deletes of other clients. A thread that has just
    * evicted a key shares other callers' loads of it, unless it is in a read-write Spring
-   * transaction. Use this if the source shows each change before its eviction, as for access tokens.
+   * transaction. Use this if the source shows each change before its eviction, as for access
+   * tokens.
    */
   NEVER
 }
