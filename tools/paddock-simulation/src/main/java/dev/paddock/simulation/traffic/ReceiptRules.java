@@ -138,6 +138,7 @@ final class ReceiptRules {
     load.detectsDeletes = then.detectsDeletes;
     load.unconfirmed = request.args().size() > 4 && RedisText.arg(request, 4).startsWith("U");
     load.followsDelete = then.followsDelete;
+    load.followsEviction = then.followsEviction;
     if (world.history.isFaultFree(load.loadStart)) {
       checkConfirmation(load, then);
     }

@@ -86,6 +86,9 @@ final class TrafficCall {
   /** Whether Redis keeps the value from callers that have missed, so that they load again. */
   boolean unconfirmed;
 
+  /** Whether this is the first load after an eviction or clear, which a second may replace. */
+  boolean followsEviction;
+
   /** Whether the application did not write the value, because a second load was certain. */
   boolean discarded;
 

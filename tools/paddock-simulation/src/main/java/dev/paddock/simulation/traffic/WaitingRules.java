@@ -55,6 +55,7 @@ final class WaitingRules {
     int failures = 0;
     int lost = 0;
     boolean missedAnOutcome = false;
+    boolean awaitsSecondLoad = false;
     long from = call.missedAt;
     while (call.waitEnd() > from + TOLERANCE_NANOS) {
       List<TrafficCall> awaited = key.otherLoads(call, from, from + TOLERANCE_NANOS).toList();
@@ -95,7 +96,10 @@ final class WaitingRules {
         missedAnOutcome = true;
         continue;
       }
-      if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
+      if (!awaitsSecondLoad && awaited.stream().anyMatch(load -> load.followsEviction)) {
+        // Once in a wait, the first and the second load after an eviction count as one.
+        awaitsSecondLoad = true;
+      } else if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
         lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         if (!hasUnconfirmedHedge(last)) {
