@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.connections;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import dev.paddock.spring.boot.fixture.Bystander;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -16,9 +17,13 @@ import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.SentinelGroup;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandTimeoutException;
 import io.lettuce.core.codec.StringCodec;
+import io.lettuce.core.event.command.CommandListener;
+import io.lettuce.core.event.command.CommandStartedEvent;
+import io.lettuce.core.protocol.AsyncCommand;
 import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
@@ -31,6 +36,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -43,14 +50,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.data.redis.connection.ClusterSlotHashUtil;
+import org.springframework.data.redis.connection.RedisClusterConfiguration;
+import org.springframework.data.redis.connection.RedisConfiguration;
+import org.springframework.data.redis.connection.RedisSentinelConfiguration;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.RedisOperations;
 import org.springframework.data.redis.core.SessionCallback;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.util.ClassUtils;
 
 /**
  * Checks that the application's own Redis commands get the right replies while Paddock uses the
  * same pool. Meanwhile, cached calls wait and are interrupted, caches are cleared and Redis fails.
+ * It also compares Lettuce's timeouts and backpressure with and without Paddock.
  */
 @Tag("ci")
 @Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -59,6 +72,8 @@ final class BystanderIT {
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(1);
   private static final int ROUNDS_AROUND_FAULT = 15;
+  private static final boolean HAS_MAINTENANCE_EVENTS =
+      ClassUtils.isPresent("io.lettuce.core.MaintNotificationsConfig", null);
 
   /** Leaves some CPU time to Paddock's calls. */
   private static final Duration PAUSE = Duration.ofMillis(2);
@@ -168,15 +183,13 @@ final class BystanderIT {
 
   @Test
   @SuppressWarnings("deprecation") // Lettuce 6 has no alternative to reactive().
-  void lettuceCommands_underTheListener_stillTimeOutCancelAndFireAndForget() {
+  void lettuceCommands_whileWatched_stillTimeOutCancelAndFireAndForget() {
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app = new Instance(redis.port(), Instance.ADOPTED);
         var connection =
             ((RedisClient) app.context.getBean(LettuceConnectionFactory.class).getNativeClient())
                 .connect()) {
-      var key = new CommandArgs<>(StringCodec.UTF8).addKey("visits");
-      connection.dispatch(new Command<>(CommandType.INCR, null, key));
-      assertThat(connection.sync().get("visits")).isEqualTo("1");
+      connection.sync().incr("visits");
 
       connection.setAutoFlushCommands(false);
       connection.async().del("visits").cancel(true);
@@ -190,6 +203,101 @@ final class BystanderIT {
       connection.setAutoFlushCommands(true);
 
       assertThat(connection.reactive().get("visits").block()).isEqualTo("1");
+
+      // This comes last, because Lettuce reads no more replies after a command without an output.
+      var key = new CommandArgs<>(StringCodec.UTF8).addKey("visits");
+      var forgotten = new AsyncCommand<>(new Command<>(CommandType.INCR, null, key));
+      connection.dispatch(forgotten);
+      assertThat((CompletableFuture<?>) forgotten).succeedsWithin(LONG_TIMEOUT);
+      eventually(() -> redis.console().text("GET", "visits").equals("2"));
+    }
+  }
+
+  @Test
+  void lettuceConnection_withTheApplicationsOwnListener_stillNotifiesItAndChangesItsTimeout() {
+    try (Instance app = new Instance(single.port(), Instance.ADOPTED)) {
+      var client =
+          (RedisClient) app.context.getBean(LettuceConnectionFactory.class).getNativeClient();
+      Set<Object> started = ConcurrentHashMap.newKeySet();
+      client.addListener(
+          new CommandListener() {
+            @Override
+            public void commandStarted(CommandStartedEvent event) {
+              started.add(event.getCommand().getType());
+            }
+          });
+      try (var connection = client.connect()) {
+        connection.setTimeout(Duration.ofMillis(1));
+
+        assertThat(connection.async().blpop(0, "nothing").toCompletableFuture())
+            .failsWithin(LONG_TIMEOUT.dividedBy(2))
+            .withThrowableThat()
+            .withCauseInstanceOf(RedisCommandTimeoutException.class);
+        assertThat(started).contains(CommandType.BLPOP);
+      }
+    }
+  }
+
+  @Test
+  void lettuceOnOneServer_whileWatched_keepsItsTimeoutsAndBackpressure() {
+    var server = new RedisStandaloneConfiguration("127.0.0.1", single.port());
+    assertLettuceIsWatchedAndUnchanged(server, false, List.of(single), () -> {});
+  }
+
+  @Test
+  void lettuceOnACluster_whileWatched_keepsItsTimeoutsAndBackpressure() {
+    var nodes = new RedisClusterConfiguration();
+    GuardedRedis.nodes(cluster.masters()).forEach(nodes::addClusterNode);
+    assertLettuceIsWatchedAndUnchanged(nodes, false, cluster.masters(), () -> {});
+  }
+
+  @ParameterizedTest(name = "reads from replicas: {0}")
+  @ValueSource(booleans = {false, true})
+  void lettuceWithSentinel_whileWatched_keepsItsTimeoutsAndBackpressure(boolean fromReplicas) {
+    try (SentinelGroup group = SentinelGroup.start(LONG_TIMEOUT)) {
+      var sentinels = new RedisSentinelConfiguration().master(SentinelGroup.NAME);
+      GuardedRedis.nodes(group.sentinels()).forEach(sentinels::addSentinel);
+      assertLettuceIsWatchedAndUnchanged(
+          sentinels, fromReplicas, group.servers(), group::awaitSync);
+    }
+  }
+
+  private static void assertLettuceIsWatchedAndUnchanged(
+      RedisConfiguration topology,
+      boolean fromReplicas,
+      List<RedisServerProcess> servers,
+      Runnable awaitReplicas) {
+    try (LettuceApp plain = new LettuceApp(topology, fromReplicas, false);
+        LettuceApp watched = new LettuceApp(topology, fromReplicas, true)) {
+      StringRedisTemplate template = Templates.plain(watched.instance);
+      String id = UUID.randomUUID().toString();
+      watched.instance.library.find(id, () -> "Tides");
+      template.delete("books::unloaded-" + id);
+      eventually(() ->
+          servers.stream()
+              .map(server -> (List<?>) server.console().command("KEYS", "pdk:*unloaded-" + id))
+              .anyMatch(marks -> !marks.isEmpty()));
+      template
+          .opsForList()
+          .rightPushAll(LettuceApp.LONG_LIST, Collections.nCopies(200, "x".repeat(10_000)));
+      watched.instance.awaitIdle();
+      awaitReplicas.run();
+
+      // On a Cluster, Lettuce itself wraps each command, and so has no backpressure.
+      assertSoftly(softly -> {
+        softly
+            .assertThat(watched.stopsReadingForSlowReader())
+            .as("backpressure")
+            .isEqualTo(plain.stopsReadingForSlowReader())
+            .isEqualTo(!(topology instanceof RedisClusterConfiguration));
+        if (HAS_MAINTENANCE_EVENTS) {
+          softly
+              .assertThat(watched.waitsLongerInMaintenance(servers))
+              .as("longer timeouts")
+              .isEqualTo(plain.waitsLongerInMaintenance(servers))
+              .isTrue();
+        }
+      });
     }
   }
 

@@ -38,6 +38,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.util.ClassUtils;
 
@@ -60,6 +61,8 @@ final class WatchedClientsIT {
       names = {
         "LETTUCE_PROPERTIES",
         "LETTUCE_PROPERTIES_CLUSTER",
+        "LETTUCE_PROPERTIES_SENTINEL",
+        "LETTUCE_SENTINEL_READ_FROM",
         "JEDIS_PROPERTIES",
         "JEDIS_PROPERTIES_CLUSTER",
         "JEDIS_SENTINEL_POOL"
@@ -92,6 +95,18 @@ final class WatchedClientsIT {
 
       assertDeleteStopsLoad(
           app, "1", key -> Templates.inPipeline(template, () -> template.delete(key)));
+    }
+  }
+
+  @Test
+  void delete_onAConnectionThatIsOlderThanTheWatcher_stopsTheLoad() {
+    try (RedisServerProcess redis = RedisServerProcess.start()) {
+      var factory = new LettuceConnectionFactory("127.0.0.1", redis.port());
+      factory.start();
+      factory.initConnection();
+      try (Instance app = start(redis.port(), () -> factory)) {
+        assertDeleteStopsLoad(app, "1", Templates.plain(app)::delete);
+      }
     }
   }
 

@@ -63,7 +63,7 @@ final class LostReplies implements NettyCustomizer {
     return losing && command.getType() != CommandType.GET && isReactive(command);
   }
 
-  /** Looks through wrappers, because Lettuce adds one if a client has a command listener. */
+  /** Looks through the wrappers that Lettuce adds on a Cluster and for metrics. */
   private static boolean isReactive(RedisCommand<?, ?, ?> command) {
     return command.getClass().getName().startsWith("io.lettuce.core.RedisPublisher")
         || (command instanceof DecoratedCommand<?, ?, ?> wrapper
