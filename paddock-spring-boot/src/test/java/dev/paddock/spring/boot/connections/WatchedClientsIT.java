@@ -20,6 +20,8 @@ import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.spring.boot.internal.watch.ClientWatcher;
 import dev.paddock.testkit.RedisServerProcess;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -75,6 +77,8 @@ final class WatchedClientsIT {
 
       assertDeleteStopsLoad(app, "1", template::delete);
       assertDeleteStopsLoad(app, "2", key -> template.unlink(List.of("visits", key, "orders")));
+      assertDeleteStopsLoad(app, "4", key -> template.expire(key, Duration.ZERO));
+      assertDeleteStopsLoad(app, "5", key -> template.expireAt(key, Instant.EPOCH));
       assertLateCallerLoadsAgain(app, redis, Shape.PLAIN, "books", () -> template.keys("books::*"));
       assertLateCallerLoadsAgain(
           app, redis, Shape.LIST, "lists", () -> template.hasKey("lists::3"));

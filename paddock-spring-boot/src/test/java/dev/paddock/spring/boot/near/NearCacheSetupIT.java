@@ -54,6 +54,7 @@ import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.data.redis.core.script.RedisScript;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -117,8 +118,9 @@ final class NearCacheSetupIT {
         cache.put("1", "old");
         app.awaitIdle();
         assertThat(app.library.find("1", () -> "new")).isEqualTo("old");
-        // Expire the key, because Paddock would see a delete and drop the copy.
-        assertThat(Templates.plain(app).expire("books::1", Duration.ZERO)).isTrue();
+        // Use a script, because Paddock would see any other delete and drop the copy.
+        var delete = RedisScript.of("return redis.call('DEL', KEYS[1])", Long.class);
+        assertThat(Templates.plain(app).execute(delete, List.of("books::1"))).isEqualTo(1L);
         assertThat(app.library.find("1", () -> "new")).as("the copy").isEqualTo("old");
 
         write.run();

@@ -4,8 +4,11 @@
  */
 package dev.paddock.spring.boot.internal.watch;
 
+import static java.util.function.Predicate.not;
+
 import dev.paddock.internal.adopt.KeyRange;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The commands with which an application deletes keys, or looks for keys to delete. */
@@ -13,11 +16,17 @@ enum WatchedCommand {
   DEL,
   UNLINK,
   GETDEL,
+  DELEX,
+  DELIFEQ,
+  EXPIRE,
+  PEXPIRE,
+  EXPIREAT,
+  PEXPIREAT,
   EXISTS,
   KEYS,
   SCAN;
 
-  static final int MAX_NAME_LENGTH = 6;
+  static final int MAX_NAME_LENGTH = 9;
   private static final WatchedCommand[] ALL = values();
 
   /** Returns the command with this name in any case, or null. Allocates nothing. */
@@ -42,23 +51,39 @@ enum WatchedCommand {
     return true;
   }
 
+  /** Returns whether the command deletes its {@link #ranges}, perhaps on a condition. */
   boolean deletes() {
-    return this == DEL || this == UNLINK || this == GETDEL;
+    return this != EXISTS && this != KEYS && this != SCAN;
   }
 
   /**
    * Returns the keys or the pattern among these arguments. Returns none for a listing of all keys,
-   * or if the command names leases, because its sender then stops the running loads itself.
+   * and for an expiry in the future. Also returns none if the command names leases, because its
+   * sender then stops the running loads itself.
    */
   List<KeyRange> ranges(List<String> arguments) {
-    if (arguments.stream().anyMatch(argument -> argument.startsWith("pdk:"))) {
-      return List.of();
+    List<String> named =
+        switch (this) {
+          case DEL, UNLINK, GETDEL, EXISTS -> arguments;
+          case DELEX, DELIFEQ -> arguments.isEmpty() ? arguments : arguments.subList(0, 1);
+          case EXPIRE, PEXPIRE -> keyIfExpired(arguments, 0);
+          case EXPIREAT -> keyIfExpired(arguments, System.currentTimeMillis() / 1000);
+          case PEXPIREAT -> keyIfExpired(arguments, System.currentTimeMillis());
+          case KEYS, SCAN -> Stream.of(pattern(arguments)).filter(not("*"::equals)).toList();
+        };
+    return named.stream().anyMatch(text -> text.startsWith("pdk:"))
+        ? List.of()
+        : named.stream().map(text -> new KeyRange(text, this == KEYS || this == SCAN)).toList();
+  }
+
+  private static List<String> keyIfExpired(List<String> arguments, long now) {
+    try {
+      return arguments.size() >= 2 && Long.parseLong(arguments.get(1)) <= now
+          ? arguments.subList(0, 1)
+          : List.of();
+    } catch (NumberFormatException e) {
+      return List.of(); // Redis refuses the command too.
     }
-    if (this != KEYS && this != SCAN) {
-      return arguments.stream().map(key -> new KeyRange(key, false)).toList();
-    }
-    String pattern = pattern(arguments);
-    return pattern.equals("*") ? List.of() : List.of(new KeyRange(pattern, true));
   }
 
   private String pattern(List<String> arguments) {

@@ -56,9 +56,22 @@ final class CommandParserTest {
     "KEYS *, ''",
     "KEYS, ''",
     "GETDEL books::1, books::1",
+    "DELEX books::1 IFEQ books::2, books::1",
+    "DELEX books::1 IFNE pdk:text, books::1",
+    "DELEX, ''",
+    "DELIFEQ books::1 Tides, books::1",
+    "EXPIRE books::1 0, books::1",
+    "PEXPIRE books::1 -1 XX, books::1",
+    "EXPIREAT books::1 1000000000, books::1",
+    "PEXPIREAT books::1 1000000000000, books::1",
+    "EXPIRE books::1 1, ''",
+    "EXPIRE books::1 soon, ''",
+    "EXPIRE books::1, ''",
+    "EXPIREAT books::1 1000000000000, ''",
+    "PEXPIREAT books::1 9000000000000, ''",
     "DEL books::1 pdk:lease, ''"
   })
-  void command_namesItsKeysOrPattern_unlessItNamesLeasesOrAllKeys(String sent, String expected) {
+  void command_namesItsKeysOrPattern_unlessItNamesLeasesAllKeysOrALaterExpiry(String sent, String expected) {
     List<KeyRange> ranges = new ArrayList<>();
     byte[] bytes = encode(sent.split(" ", -1)).getBytes(ISO_8859_1);
 
