@@ -20,10 +20,12 @@ import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.spring.boot.internal.watch.ClientWatcher;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.SentinelGroup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
@@ -36,11 +38,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.StringRedisTemplate;
 import org.springframework.util.ClassUtils;
 
@@ -54,7 +58,7 @@ final class WatchedClientsIT {
   /** A hedged load would repair the key, even if Paddock had missed the command. */
   private static final String NO_HEDGES = "paddock.defaults.adaptive-waiting=false";
 
-  /** Before Spring Data Redis 4.1, Jedis may have no pool, and Sentinel needs no special client. */
+  /** Before Spring Data Redis 4.1, Jedis may have no pool. */
   private static final boolean HAS_CLASSIC_JEDIS =
       !ClassUtils.hasMethod(JedisConnectionFactory.class, "isUseUnifiedJedis");
 
@@ -67,6 +71,7 @@ final class WatchedClientsIT {
         "LETTUCE_SENTINEL_READ_FROM",
         "JEDIS_PROPERTIES",
         "JEDIS_PROPERTIES_CLUSTER",
+        "JEDIS_PROPERTIES_SENTINEL",
         "JEDIS_SENTINEL_POOL"
       })
   void templateDeleteListingAndExists_duringALoad_leaveNoOldRow(
@@ -100,6 +105,44 @@ final class WatchedClientsIT {
       assertDeleteStopsLoad(
           app, "1", key -> Templates.inPipeline(template, () -> template.delete(key)));
     }
+  }
+
+  @Test
+  void jedisWithSentinel_beforeAndAfterAFailover_loadsAHerdOnceAndIsWatched() {
+    try (SentinelGroup group = SentinelGroup.start(Duration.ofMinutes(1));
+        Instance app =
+            new Instance(
+                group.primary().port(),
+                Instance.ADOPTED,
+                NO_HEDGES,
+                "spring.data.redis.client-type=jedis",
+                "spring.data.redis.sentinel.master=" + SentinelGroup.NAME,
+                "spring.data.redis.sentinel.nodes=" + group.addresses())) {
+      StringRedisTemplate template = Templates.plain(app);
+      assertLateHerdLoadsOnce(app, "1");
+
+      String port = String.valueOf(group.awaitNewPrimary(group.failover()).port());
+      RedisCallback<String> serverPort = redis -> redis.serverCommands().info().getProperty("tcp_port");
+      eventually(() -> {
+        try {
+          return port.equals(template.execute(serverPort));
+        } catch (DataAccessException e) {
+          return false; // Sentinel closes the connections of the servers that change roles.
+        }
+      });
+
+      assertLateHerdLoadsOnce(app, "2");
+      assertDeleteStopsLoad(app, "3", template::delete);
+    }
+  }
+
+  private static void assertLateHerdLoadsOnce(Instance app, String id) {
+    HeldQuery query = new HeldQuery(() -> "Tides");
+    var calls = app.lateHerd(4, query, library -> library.find(id, query));
+    query.release();
+    assertThat(calls).extracting(CompletableFuture::join).containsOnly("Tides");
+    assertThat(query.runs()).isEqualTo(1);
+    app.awaitIdle();
   }
 
   @Test

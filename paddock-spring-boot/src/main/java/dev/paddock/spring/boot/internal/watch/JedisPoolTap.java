@@ -17,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.Lock;
 import java.util.function.BiConsumer;
 import org.apache.commons.pool2.PooledObject;
 import org.apache.commons.pool2.PooledObjectFactory;
@@ -46,6 +49,10 @@ final class JedisPoolTap implements PooledObjectFactory<Object> {
   static boolean attach(
       RedisConnectionFactory factory, BiConsumer<WatchedCommand, List<String>> listener)
       throws IllegalAccessException {
+    FieldReference sentinelPool = SpringInternals.jedisSentinelPool(factory);
+    if (sentinelPool != null) {
+      return attachToSentinelPool(sentinelPool, listener);
+    }
     FieldReference field = SpringInternals.jedisClusterPools(factory);
     if (field == null) {
       return attachToPool(SpringInternals.jedisPool(factory), listener);
@@ -61,6 +68,25 @@ final class JedisPoolTap implements PooledObjectFactory<Object> {
       field.set(new ClusterPools(pools, listener));
     }
     return true;
+  }
+
+  private static boolean attachToSentinelPool(
+      FieldReference pool, BiConsumer<WatchedCommand, List<String>> listener)
+      throws IllegalAccessException {
+    FieldReference field = SpringInternals.jedisSentinelLock(pool);
+    if (field == null || !(field.get() instanceof Lock lock)) {
+      return false;
+    }
+    // Hold the lock, so that no failover falls between these two steps.
+    lock.lock();
+    try {
+      if (!(lock instanceof FailoverLock)) {
+        field.set(new FailoverLock(lock, pool, listener));
+      }
+      return field.get() instanceof FailoverLock && attachToPool(pool.get(), listener);
+    } finally {
+      lock.unlock();
+    }
   }
 
   @SuppressWarnings("unchecked") // The pool gives its factory only that factory's own objects.
@@ -138,6 +164,47 @@ final class JedisPoolTap implements PooledObjectFactory<Object> {
     @Override
     public Set<Entry<Object, Object>> entrySet() {
       return pools.entrySet();
+    }
+  }
+
+  /** Taps a new primary's pool. The Sentinel client has no other hook for a failover. */
+  private record FailoverLock(
+      Lock original, FieldReference pool, BiConsumer<WatchedCommand, List<String>> listener)
+      implements Lock {
+    @Override
+    public void unlock() {
+      try {
+        attachToPool(pool.get(), listener);
+      } catch (IllegalAccessException e) {
+        Logs.of(JedisPoolTap.class).debug("Cannot watch the new primary", e);
+      } finally {
+        original.unlock();
+      }
+    }
+
+    @Override
+    public void lock() {
+      original.lock();
+    }
+
+    @Override
+    public void lockInterruptibly() throws InterruptedException {
+      original.lockInterruptibly();
+    }
+
+    @Override
+    public boolean tryLock() {
+      return original.tryLock();
+    }
+
+    @Override
+    public boolean tryLock(long time, TimeUnit unit) throws InterruptedException {
+      return original.tryLock(time, unit);
+    }
+
+    @Override
+    public Condition newCondition() {
+      return original.newCondition();
     }
   }
 
