@@ -126,6 +126,14 @@ final class LettuceApp implements AutoCloseable {
     return stopped;
   }
 
+  boolean guardsEveryConnection() {
+    return channels.stream()
+        .filter(Channel::isActive)
+        .allMatch(channel ->
+            channel.pipeline().toMap().values().stream()
+                .anyMatch(handler -> handler.getClass().getName().contains("ReplyGuard")));
+  }
+
   @Override
   public void close() {
     try {

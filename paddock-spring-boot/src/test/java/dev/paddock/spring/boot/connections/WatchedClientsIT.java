@@ -38,6 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.context.Lifecycle;
 import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -104,6 +105,44 @@ final class WatchedClientsIT {
 
       assertDeleteStopsLoad(
           app, "1", key -> Templates.inPipeline(template, () -> template.delete(key)));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"LETTUCE_PROPERTIES", "JEDIS_PROPERTIES", "JEDIS_PROPERTIES_CLUSTER"})
+  void delete_afterOnlyTheFactoryRestarts_stopsTheLoad(FactoryRecipe recipe) {
+    try (GuardedRedis redis = new GuardedRedis(recipe.topology);
+        Instance app = start(recipe, redis)) {
+      StringRedisTemplate template = Templates.plain(app);
+      app.library.find("0", () -> "Tides");
+      app.awaitIdle();
+      var factory = (Lifecycle) app.context.getBean(RedisConnectionFactory.class);
+      factory.stop();
+      factory.start();
+      // This opens a connection before Paddock can notice the restart.
+      template.hasKey("visits");
+
+      assertDeleteStopsLoad(app, "1", template::delete);
+    }
+  }
+
+  @Test
+  void hit_afterOnlyTheFactoryRestarts_guardsTheNewConnectionsAgainstLostReplies() {
+    try (RedisServerProcess redis = RedisServerProcess.start();
+        LettuceApp lettuce =
+            new LettuceApp(
+                new RedisStandaloneConfiguration("127.0.0.1", redis.port()), false, true)) {
+      Instance app = lettuce.instance;
+      app.library.find("1", () -> "Tides");
+      app.awaitIdle();
+      var factory = app.context.getBean(LettuceConnectionFactory.class);
+      factory.stop();
+      factory.start();
+      factory.initConnection();
+
+      assertThat(app.library.find("1", () -> "missed")).isEqualTo("Tides");
+
+      eventually(lettuce::guardsEveryConnection);
     }
   }
 
