@@ -106,7 +106,9 @@ final class LettuceApp implements AutoCloseable {
     }
   }
 
-  /** Returns whether the client stops reading {@link #LONG_LIST} for a reader that wants no more. */
+  /**
+   * Returns whether the client stops reading {@link #LONG_LIST} for a reader that wants no more.
+   */
   boolean stopsReadingForSlowReader() {
     // Connect first, so that the next two commands are sent in their order.
     template.opsForList().size(LONG_LIST).block();

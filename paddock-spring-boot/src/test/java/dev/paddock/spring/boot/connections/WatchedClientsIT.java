@@ -161,7 +161,8 @@ final class WatchedClientsIT {
       assertLateHerdLoadsOnce(app, "1");
 
       String port = String.valueOf(group.awaitNewPrimary(group.failover()).port());
-      RedisCallback<String> serverPort = redis -> redis.serverCommands().info().getProperty("tcp_port");
+      RedisCallback<String> serverPort =
+          redis -> redis.serverCommands().info().getProperty("tcp_port");
       eventually(() -> {
         try {
           return port.equals(template.execute(serverPort));

@@ -71,7 +71,8 @@ final class CommandParserTest {
     "PEXPIREAT books::1 9000000000000, ''",
     "DEL books::1 pdk:lease, ''"
   })
-  void command_namesItsKeysOrPattern_unlessItNamesLeasesAllKeysOrALaterExpiry(String sent, String expected) {
+  void command_namesItsKeysOrPattern_unlessItNamesLeasesAllKeysOrALaterExpiry(
+      String sent, String expected) {
     List<KeyRange> ranges = new ArrayList<>();
     byte[] bytes = encode(sent.split(" ", -1)).getBytes(ISO_8859_1);
 
