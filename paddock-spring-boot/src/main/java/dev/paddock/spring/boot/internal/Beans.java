@@ -47,7 +47,7 @@ public final class Beans {
    */
   public static boolean tryCreateEagerly(Supplier<?> lookup) {
     try {
-      var unused = lookup.get();
+      var _ = lookup.get();
       return true;
     } catch (BeansException e) {
       Logs.of(Beans.class).debug("A bean cannot be created yet", e);

@@ -76,6 +76,6 @@ final class TenantMetersWarning {
             + ". The tenants keep their own values, but then share the cache's limits and its"
             + " protection switch.";
     // Log on another thread, because the registry holds its lock while it calls listeners.
-    var unused = CompletableFuture.runAsync(() -> log.warn(message));
+    var _ = CompletableFuture.runAsync(() -> log.warn(message));
   }
 }

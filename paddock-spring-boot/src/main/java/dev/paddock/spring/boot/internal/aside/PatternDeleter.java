@@ -35,7 +35,7 @@ record PatternDeleter(RedisTemplate<?, ?> template, boolean plain, Supplier<byte
           }
           return true;
         };
-    var unused = template.execute(sweep, true);
+    var _ = template.execute(sweep, true);
   }
 
   private void scanAndDelete(RedisConnection lister, RedisConnection deleter) {

@@ -132,7 +132,7 @@ final class AddressFollowingStore {
       if (factoryStore.compareAndSet(
           last, chosen.thenCompose(go -> factoryStoreOpener.get().thenApply(store -> store)))) {
         // Check `closed` only after setting factoryStore, so that close() cannot miss a new store.
-        var unused = closed ? chosen.cancel(false) : chosen.complete(true);
+        var _ = closed ? chosen.cancel(false) : chosen.complete(true);
       }
     }
     return latestOpenAttempt();

@@ -57,7 +57,7 @@ record SideClient(RedisClient client, ThreadEndGuard guard) {
     // Give up the executor's share of the thread only now that the guard has taken its own.
     ClientResources resources = client.getResources();
     long timeout = ThreadEndGuard.SHUTDOWN_TIMEOUT.toSeconds();
-    var unused =
+    var _ =
         resources
             .eventLoopGroupProvider()
             .release(resources.eventExecutorGroup(), 0, timeout, TimeUnit.SECONDS);

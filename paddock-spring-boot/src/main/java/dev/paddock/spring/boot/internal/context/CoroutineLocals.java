@@ -54,7 +54,7 @@ record CoroutineLocals(CoroutineContext context) {
    * coroutine that the task resumes, and runs it after the task.
    */
   static void deferResumptionsDuring(Runnable task) {
-    var unused =
+    var _ =
         BuildersKt.launch(
             GlobalScope.INSTANCE,
             Dispatchers.getUnconfined(),

@@ -41,7 +41,7 @@ public final class ReplyDeadlines {
     CompletableFuture<T> result = new CompletableFuture<>();
     deadlineByPendingReply.put(
         reply, System.nanoTime() + timeoutNanos + (isScan ? SCAN_GRACE_NANOS : 0));
-    var unused =
+    var _ =
         reply.whenComplete((value, failure) -> {
           deadlineByPendingReply.remove(reply);
           if (failure == null) {

@@ -72,7 +72,7 @@ final class ObservedLoad {
       throw e;
     }
     if (result instanceof CompletableFuture<?> future) {
-      var unused = future.whenComplete((value, failure) -> end.run());
+      var _ = future.whenComplete((value, failure) -> end.run());
     } else if (kind == ReturnKind.PUBLISHER || kind == ReturnKind.SUSPENDING) {
       return ReactorSupport.withEndCallback(result, end);
     } else {

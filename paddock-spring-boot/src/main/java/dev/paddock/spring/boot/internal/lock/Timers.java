@@ -16,7 +16,7 @@ final class Timers {
   /** Runs a task after a delay. The task must not block. Cancelling the result cancels the task. */
   static Future<?> schedule(Duration delay, Runnable task) {
     CompletableFuture<Boolean> timer = new CompletableFuture<>();
-    var unused = timer.thenRun(task);
+    var _ = timer.thenRun(task);
     return timer.completeOnTimeout(true, delay.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

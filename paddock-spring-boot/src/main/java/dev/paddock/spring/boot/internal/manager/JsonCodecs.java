@@ -56,7 +56,7 @@ public final class JsonCodecs {
     }
     try {
       ValueCodecs codecs = use2 ? new Jackson2Codecs() : new Jackson3Codecs();
-      var unused = codecs.codecOf(String.class);
+      var _ = codecs.codecOf(String.class);
       return codecs;
     } catch (LinkageError e) {
       throw new InvalidPropertyException(

@@ -131,7 +131,7 @@ final class ChangeLogClient {
   void logChangeInBackground(ByteBuffer subject, long writer) {
     byte[] bytes = new byte[subject.remaining()];
     subject.get(0, bytes);
-    var unused = changeLog.record(bytes, writer, null);
+    var _ = changeLog.record(bytes, writer, null);
   }
 
   /**

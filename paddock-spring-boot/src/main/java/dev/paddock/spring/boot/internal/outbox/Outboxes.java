@@ -240,7 +240,7 @@ public final class Outboxes implements SmartInitializingSingleton, SmartLifecycl
                     label == null ? name : name + "@" + label,
                     build(Outbox.newBuilder(name, source, paddock).customHandler(route), table)),
             () -> {
-              var unused = changeLog.keepLogAlive();
+              var _ = changeLog.keepLogAlive();
             });
     try {
       relays.start();

@@ -160,7 +160,7 @@ final class Relays {
 
   private void onUnknownLocation(TableLocation location) {
     // Search even the databases that are being searched, as those searches may miss the location.
-    var unused = searchAll(source -> true).thenRun(() -> warnIfUrlIsUnknown(location));
+    var _ = searchAll(source -> true).thenRun(() -> warnIfUrlIsUnknown(location));
   }
 
   private void warnIfUrlIsUnknown(TableLocation location) {
@@ -180,7 +180,7 @@ final class Relays {
               () ->
                   runInBackground(() -> {
                     changeLogKeepAlive.run();
-                    var unused = searchAll(source -> lastSearchOf(source).isDone());
+                    var _ = searchAll(source -> lastSearchOf(source).isDone());
                     scheduleDiscovery();
                   }),
               DISCOVERY_INTERVAL_NANOS);

@@ -106,7 +106,7 @@ public final class ReactiveTransactionLeases {
     @Override
     public Mono<Void> beforeCompletion() {
       // Release the locks even if the transaction manager never reports the end.
-      var unused = ended.completeOnTimeout(false, MAX_COMPLETION_SECONDS, TimeUnit.SECONDS);
+      var _ = ended.completeOnTimeout(false, MAX_COMPLETION_SECONDS, TimeUnit.SECONDS);
       return Mono.empty();
     }
 

@@ -128,7 +128,7 @@ public final class SharedLease implements LeaseScope.NestedCallLease {
     if (!last) {
       return CompletableFuture.completedFuture(lease.outcome().orElse(LeaseOutcome.RELEASED));
     }
-    var unused =
+    var _ =
         DirectLeaseOps.releaseAfter(lease, Duration.ofNanos(holdNanos))
             .thenAccept(releaseOutcome::complete);
     return releaseOutcome;

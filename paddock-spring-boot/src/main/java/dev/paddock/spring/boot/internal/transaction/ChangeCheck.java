@@ -27,7 +27,7 @@ public interface ChangeCheck {
 
   /** If a commit may have outdated the value, evicts it. Call after a put, even a failed one. */
   default void evictIfOutdated(Runnable evictInBackground) {
-    var unused =
+    var _ =
         isCurrent()
             .thenAccept(current -> {
               if (!current) {

@@ -57,6 +57,6 @@ final class ClearMarker {
     }
     sentNanos.put(mark, now);
     // A lost mark costs only the second load.
-    var unused = new KeyDeleter(store, store.route()).markClear(mark);
+    var _ = new KeyDeleter(store, store.route()).markClear(mark);
   }
 }
