@@ -60,6 +60,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 /** Tests adopted caches from startup to shutdown, and the resources that they hold. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class AdoptedLifecycleIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
 
@@ -123,7 +124,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void redisThatHangsFromTheStart_doesNotHoldUpTheShutdown() {
     redis.pause();
     try {
@@ -140,7 +140,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void clusterWithADeadShardAtStartup_stillProtectsKeysOnOtherShards() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       cluster
@@ -177,7 +176,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void redisHangingAtStartup_doesNotBlockStartup_andTheFirstLoadTakesALease() {
     redis.pause();
     try (EngineLog log = new EngineLog();
@@ -227,7 +225,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void shutdown_whileRedisIsDown_doesNotWaitForInFlightLoads() {
     HeldQuery running = new HeldQuery(() -> "Tides");
     try (Instance app = new Instance(redis.port(), ADOPTED, "paddock.command-timeout=1s")) {
@@ -244,7 +241,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void manyDynamicCacheNames_keepStateAndMetersBounded_andStayProtected() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     try (Instance app =
@@ -266,7 +262,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void evictionOnAStoppedConnectionFactory_logsNoMisleadingAclAdvice() {
     try (EngineLog log = new EngineLog();
         Instance app = new Instance(redis.port(), ADOPTED)) {
@@ -280,7 +275,6 @@ final class AdoptedLifecycleIT {
   }
 
   @Test
-  @Tag("ci")
   void stoppedConnectionFactory_hasItsPaddockClosed_andLoadsOnceAgainAfterARestart() {
     LettuceConnectionFactory other =
         new LettuceConnectionFactory(new RedisStandaloneConfiguration("127.0.0.1", redis.port()));

@@ -45,6 +45,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** Tests the ordering of an adopted cache's loads, puts, evictions and clears. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class AdoptedWritesIT {
   private static final String CLIENT = "spring.data.redis.client-type=";
 
@@ -80,7 +81,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  @Tag("ci")
   void methodThatEvictsOrPutsItsOwnKey_hasItsResultCached_unlessAnotherCallerEvictsIt(
       String client) {
     Instance app = start(CLIENT + client);
@@ -161,7 +161,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  @Tag("ci")
   void evictionsInATransaction_sendOneCommandEach_andEvictIfPresentIsFalseForALoadingKey(
       String client) {
     Instance app = start(CLIENT + client);
@@ -196,7 +195,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce, true", "lettuce, false", "jedis, true", "jedis, false"})
-  @Tag("ci")
   void evictOrPutThroughAStandardCacheWriter_discardsLoadsThroughACustomOne_andViceVersa(
       String client, boolean directWrite) {
 
@@ -232,7 +230,6 @@ final class AdoptedWritesIT {
   }
 
   @Test
-  @Tag("ci")
   void slowTransaction_cachesItsLoadedValueAtCommit_unlessAnotherCallerEvictedTheKey() {
     Instance app = start().allowHedges();
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -253,7 +250,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @CsvSource({"lettuce, false", "lettuce, true", "jedis, false", "jedis, true"})
-  @Tag("ci")
   void transactionThatLoadsAKeyTwice_cachesItsLastValue(String client, boolean evicts) {
     Instance app = start(CLIENT + client);
     app.context.getBean(RedisCacheManager.class).setTransactionAware(true);
@@ -287,7 +283,6 @@ final class AdoptedWritesIT {
   }
 
   @Test
-  @Tag("ci")
   void putDuringALongClear_isKept_andClearedValuesAreNeverRead() {
     Instance app = start();
     Cache books = app.cache("books");
@@ -322,7 +317,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  @Tag("ci")
   void retryOfAFailedClear_removesOnlyOlderValues(String client) {
     Instance app = start(CLIENT + client);
     Cache books = app.cache("books");
@@ -354,7 +348,6 @@ final class AdoptedWritesIT {
 
   @ParameterizedTest
   @EnumSource(names = {"SYNC", "SYNC_FUTURE", "SYNC_MONO"})
-  @Tag("ci")
   void undeserializableValue_withSyncTrue_isReplacedByOneLoad(Library.Shape shape) {
     Instance app = start();
     redis.console().command("SET", "books::1", "from an older release");
@@ -369,7 +362,6 @@ final class AdoptedWritesIT {
   }
 
   @Test
-  @Tag("ci")
   void putAndGet_onACustomCache_neverCallTheCacheObjectsHashCode() {
     class Unhashable extends ConcurrentMapCache {
       Unhashable(String name) {

@@ -39,6 +39,7 @@ import redis.clients.jedis.Jedis;
 
 /** Tests reads after a delete through a {@code RedisTemplate}, which revokes no load. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class UnseenDeletesIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final List<Instance> fleet = new ArrayList<>();
@@ -205,7 +206,6 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  @Tag("ci")
   void clearWithScan_alsoDeletesBookkeepingKeysWrittenDuringTheClear(String client) {
     Instance app = startScanning(client);
     Cache books = app.cache("books");
@@ -242,7 +242,6 @@ final class UnseenDeletesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lettuce", "jedis"})
-  @Tag("ci")
   void clearWithScan_aclDeniesPaddocksKeys_stillDeletesTheValues(String client) {
     Instance app = startScanning(client);
     redis.console().command("ACL", "SETUSER", "default", "resetkeys", "~books::*");

@@ -15,6 +15,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.testkit.RedisServerProcess;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +24,7 @@ import org.springframework.dao.DataAccessException;
 
 /** Tests which keys are deleted when a cache-aside retries a failed delete. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class AsideReplayIT {
   @AutoClose private final RedisServerProcess redis = RedisServerProcess.start();
 

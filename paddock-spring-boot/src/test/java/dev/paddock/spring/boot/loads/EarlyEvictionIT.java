@@ -32,6 +32,7 @@ import reactor.core.publisher.Mono;
 
 /** Tests methods that evict with {@code beforeInvocation} outside a transaction. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class EarlyEvictionIT {
   static class Editor {
     @CacheEvict(cacheNames = "books", key = "#p0", beforeInvocation = true)
@@ -150,7 +151,6 @@ final class EarlyEvictionIT {
 
   @ParameterizedTest
   @EnumSource(names = "OWN_MANAGER", mode = EnumSource.Mode.EXCLUDE)
-  @Tag("ci")
   void clearBeforeInvocation_discardsInFlightLoads_butKeepsTheMethodsOwnPuts(CacheKind kind) {
     start(kind);
 
@@ -163,7 +163,6 @@ final class EarlyEvictionIT {
 
   @ParameterizedTest
   @EnumSource(names = {"LETTUCE", "OWN_MANAGER"})
-  @Tag("ci")
   void evictBeforeInvocation_asyncMethod_discardsLoadsWhenItsResultCompletes(CacheKind kind) {
     start(kind);
 
@@ -181,7 +180,6 @@ final class EarlyEvictionIT {
   }
 
   @Test
-  @Tag("ci")
   void putRightAfterAnAsyncEvictBeforeInvocationMethodCompletes_staysCached() {
     start(CacheKind.OWN_MANAGER);
 
@@ -197,7 +195,6 @@ final class EarlyEvictionIT {
   }
 
   @Test
-  @Tag("ci")
   void evictBeforeInvocation_returnedFuture_propagatesItsExceptionAndCancellation() {
     start(CacheKind.LETTUCE);
     CompletableFuture<String> failing = new CompletableFuture<>();

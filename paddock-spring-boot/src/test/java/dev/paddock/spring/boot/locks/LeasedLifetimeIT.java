@@ -39,6 +39,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.ThrowingConsumer;
@@ -59,6 +60,7 @@ import reactor.core.publisher.Mono;
 
 /** A leased method holds its lease for as long as its work runs, or is rejected at startup. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
 final class LeasedLifetimeIT {
   private static final Duration LIMIT = Duration.ofSeconds(30);
   private static RedisServerProcess server;

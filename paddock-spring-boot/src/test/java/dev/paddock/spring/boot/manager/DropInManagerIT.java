@@ -49,6 +49,7 @@ import org.springframework.util.ClassUtils;
 /** Tests Paddock's own manager in an application that was written for {@code RedisCacheManager}. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@Tag("ci")
 final class DropInManagerIT {
   @AutoClose private static final RedisServerProcess redis = RedisServerProcess.start();
   private static final ThreadLocal<String> TENANT = new ThreadLocal<>();
@@ -330,7 +331,6 @@ final class DropInManagerIT {
     assertThat(log.getAll()).containsOnlyOnce("every call is a miss");
   }
 
-  @Tag("ci")
   @Test
   void oversizedOrInvalidUnicodeKey_alwaysMisses_andWarnsOncePerKindOfProblem(CapturedOutput log) {
     record Search(Object token) {}

@@ -25,6 +25,7 @@ import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Uses the result of {@code getNativeCache()} inside Spring's transactions. */
 @Timeout(120)
+@Tag("ci")
 final class NativeCacheTransactionsIT {
   private static final long ID = 1;
   private static RedisServerProcess server;

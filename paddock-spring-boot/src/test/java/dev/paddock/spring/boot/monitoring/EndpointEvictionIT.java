@@ -28,6 +28,7 @@ import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** Tests evicting one key from the application's own caches with the endpoint's {@code DELETE}. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class EndpointEvictionIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
 
@@ -85,7 +86,6 @@ final class EndpointEvictionIT {
     }
   }
 
-  @Tag("ci")
   @Test
   void delete_onPaddocksCacheWithAColonInItsName_evictsTheKeyAndGets204() {
     try (Instance app = new Instance(redis.port())) {

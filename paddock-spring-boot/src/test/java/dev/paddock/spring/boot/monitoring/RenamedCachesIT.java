@@ -48,6 +48,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
  * Tests a cache manager that maps {@code books} to per-tenant names such as {@code books-north}.
  */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class RenamedCachesIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final MeterRegistry meters = new SimpleMeterRegistry();
@@ -135,7 +136,6 @@ final class RenamedCachesIT {
   @ParameterizedTest
   @EnumSource(names = {"ADOPTED", "COORDINATED"})
   @ExtendWith(OutputCaptureExtension.class)
-  @Tag("ci")
   void manyTenantsWithMeters_getOneWarning_whosePropertyMergesTheMeters(
       Kind kind, CapturedOutput log) {
     String remedy = "paddock.caches.books.adopt=true";
@@ -218,7 +218,6 @@ final class RenamedCachesIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"lists", "books"})
-  @Tag("ci")
   void moreTenantsThanTheCacheLimit_areSummedInTheReportAndSwitchedTogether(String configured) {
     start(Kind.ADOPTED, "paddock.caches." + configured + ".max-load-time=1m");
     List<String> tenants = IntStream.range(0, 270).mapToObj(i -> "t" + i).toList();
@@ -235,7 +234,6 @@ final class RenamedCachesIT {
   }
 
   @Test
-  @Tag("ci")
   void overloadOfOneTenant_advisesALoadLimitForAllTenants() {
     start(Kind.ADOPTED);
 

@@ -43,6 +43,7 @@ import reactor.core.scheduler.Schedulers;
  * records its last clear.
  */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class ReplayIT {
   private static final String NATIVE = "paddock.enabled=true";
   private static final String JEDIS = "spring.data.redis.client-type=jedis";
@@ -159,7 +160,6 @@ final class ReplayIT {
     Instance.ADOPTED + ", lettuce",
     Instance.ADOPTED + ", jedis"
   })
-  @Tag("ci")
   void shutdown_retriesQueuedEvictions(String mode, String client) {
     Instance app = start(true, mode, "spring.data.redis.client-type=" + client);
     Instance there = start(false, mode);
@@ -203,7 +203,6 @@ final class ReplayIT {
     assertThat(app.library.list("1", () -> "new")).containsExactly("new");
   }
 
-  @Tag("ci")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void retryQueueOverflow_clearsTheCacheOnlyIfItHasAKeyPrefix(boolean prefix) {
@@ -232,7 +231,6 @@ final class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void retryQueueOverflow_keepsOtherDataUnderACustomPrefix() {
     Instance app =
         new Instance(
@@ -268,7 +266,6 @@ final class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void retryQueueOverflowAfterAFailedClear_stillTreatsEveryKeyAsAMiss() {
     Library library =
         start(
@@ -286,7 +283,6 @@ final class ReplayIT {
     assertThat(library.find("1", () -> "new")).isEqualTo("new");
   }
 
-  @Tag("ci")
   @Test
   void asyncReadsInAnOutageAfterAFailedClear_timeOutTogether() {
     hangAfterAFailedClear(
@@ -298,7 +294,6 @@ final class ReplayIT {
         });
   }
 
-  @Tag("ci")
   @Test
   void asyncReadsInAnOutageAfterAFailedClear_neverBlockAnEventLoop() {
     hangAfterAFailedClear(
@@ -339,7 +334,6 @@ final class ReplayIT {
   }
 
   @Test
-  @Tag("ci")
   void clearedValues_afterRedisLosesTheKeyThatRecordsTheClear_areStillMisses() {
     Library library = start(false, "paddock.defaults.tag-lag=0").library;
     library.find("1", () -> "old");

@@ -46,6 +46,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests that with the outbox, committed values stay cached and uncommitted ones are evicted. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class OutboxTransactionsIT {
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final DataSource database =
@@ -154,7 +155,6 @@ final class OutboxTransactionsIT {
     eventually(() -> value.equals(cached(id)));
   }
 
-  @Tag("ci")
   @Test
   void putIntoACacheWhoseNameIsEscapedOrShortened_survivesTheCommit() throws SQLException {
     start("adopted");
@@ -208,7 +208,6 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "aware"})
-  @Tag("ci")
   void jobThatClearsAndCommitsInChunks_keepsItsPuts_butNoOldValue(String mode) throws SQLException {
     start(mode);
     prices.reload(() -> {
@@ -232,7 +231,6 @@ final class OutboxTransactionsIT {
   }
 
   @Test
-  @Tag("ci")
   void commitWithAClearOrThousandsOfEvictions_postponesBackgroundRedeliveryOfItsRows()
       throws SQLException {
     start("adopted");
@@ -260,7 +258,6 @@ final class OutboxTransactionsIT {
   }
 
   @Test
-  @Tag("ci")
   void outboxEviction_keepsOnlyTheValuesThatItsTransactionPutLast() throws SQLException {
     start("adopted");
     prices.reload(() ->
@@ -287,7 +284,6 @@ final class OutboxTransactionsIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"adopted", "native"})
-  @Tag("ci")
   void readCommittedTransaction_cachesAKeyChangedSinceItBegan_unlessAnOrmSessionIsOpen(String mode)
       throws SQLException {
     start(mode);
@@ -372,7 +368,6 @@ final class OutboxTransactionsIT {
   }
 
   @Test
-  @Tag("ci")
   void deferredPut_followedByALoadOfTheSameKey_leavesTheKeyCached() throws SQLException {
     start("aware");
     inTransaction(status -> {
@@ -383,7 +378,6 @@ final class OutboxTransactionsIT {
   }
 
   @Test
-  @Tag("ci")
   void outboxEviction_runsOnlyOneScript_toUpdateTheChangeLog() throws SQLException {
     start("adopted");
     redis.console().command("CONFIG", "RESETSTAT");
@@ -404,7 +398,6 @@ final class OutboxTransactionsIT {
    * Spring sorts all synchronizations whenever it lists them, and each deferred eviction adds one.
    */
   @Test
-  @Tag("ci")
   void deferredEvictions_doNotRepeatedlySortTheTransactionSynchronizations() throws SQLException {
     start("aware");
     AtomicInteger comparisons = new AtomicInteger();

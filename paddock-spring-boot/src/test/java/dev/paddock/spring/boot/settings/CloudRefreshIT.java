@@ -35,6 +35,7 @@ import org.springframework.cloud.context.refresh.ContextRefresher;
 /** Tests a Spring Cloud refresh that introduces an invalid Paddock property. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class CloudRefreshIT {
   private static final RedisServerProcess REDIS = RedisServerProcess.start();
 
@@ -87,7 +88,6 @@ final class CloudRefreshIT {
         "paddock.caches.lists.overload-exceptions=shop.Missing",
         "paddock.protect-all=maybe"
       })
-  @Tag("ci")
   void refreshWithAnInvalidProperty_warns_andAppliesTheOthers(String typo, CapturedOutput log) {
     try (Instance app =
         start(

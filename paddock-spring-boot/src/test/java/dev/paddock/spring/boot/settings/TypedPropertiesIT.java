@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.config.YamlPropertiesFactoryBean;
@@ -42,6 +43,7 @@ import org.springframework.core.io.ByteArrayResource;
 
 /** Tests the ways in which users spell properties and environment variables. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
 final class TypedPropertiesIT {
   private static final RedisServerProcess REDIS = RedisServerProcess.start();
 
