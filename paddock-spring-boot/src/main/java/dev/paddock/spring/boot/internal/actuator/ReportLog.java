@@ -68,8 +68,7 @@ final class ReportLog implements SmartInitializingSingleton, DisposableBean {
     if (millis < 1_000) {
       throw new IllegalArgumentException("it must be at least 1s; give a unit, as in 5m");
     }
-    var _ =
-        timer.scheduleWithFixedDelay(this::logReport, millis, millis, TimeUnit.MILLISECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::logReport, millis, millis, TimeUnit.MILLISECONDS);
   }
 
   private void logReport() {

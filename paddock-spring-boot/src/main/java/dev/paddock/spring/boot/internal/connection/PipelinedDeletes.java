@@ -36,8 +36,7 @@ public final class PipelinedDeletes {
     } else if (connection instanceof RedisConnectionProxy proxy) {
       delete(factory, proxy.getTargetConnection(), key);
     } else if (FactoryTraits.isLettuce(factory)) {
-      var _ =
-          ((RedisKeyAsyncCommands<byte[], byte[]>) connection.getNativeConnection()).del(key);
+      var _ = ((RedisKeyAsyncCommands<byte[], byte[]>) connection.getNativeConnection()).del(key);
     } else {
       JedisPipeline.delete(connection, key);
     }
