@@ -146,7 +146,7 @@ final class LoadWarningsTest extends ClaimLoopFixture {
     loadInTransactions("c", "c", "c", "c");
     assertThat(log).singleElement().asString().contains(" find ", "readOnly = true");
 
-    fleet.advance(ofSeconds(120));
+    fleet.advance(ofSeconds(90));
     loadInTransactions("d", "d", "d", "d", "d");
     assertThat(log).hasSize(1);
   }
