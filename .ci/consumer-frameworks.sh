@@ -43,20 +43,24 @@ quickstart_on() { # PROJECT
 }
 
 run_quickstarts() {
-  local framework old_annotations
+  local framework lettuce
   build_frameworks generate-sources
   compile_quickstart 's/jackson\.J/jackson2.J/; s/JacksonCodec/Jackson2Codec/' -cp "$(libraries_of no-framework)"
   for framework in dropwizard javalin ktor micronaut quarkus vertx; do
     echo "== The quickstart on the class path of $framework"
     quickstart_on "$framework"
   done
+  echo "== The quickstart with Lettuce 7 on Netty 4.1"
+  lettuce=$(libraries_of no-framework | tr : '\n' | grep -E 'lettuce-core|redis-authx' | paste -sd: -)
+  expect 'Lettuce 7 needs Netty 4.2' bash -c '! "$@"' - \
+    "$java" "${short_jvm[@]}" -cp "$frameworks/classes:$lettuce:$(libraries_of quarkus)" blog.Quickstart
 
-  echo "== The quickstart with Jackson 3: on the module path, in frameworks, and on annotations that are too old"
+  echo "== The quickstart with Jackson 3: on the module path, in frameworks, and on annotations 2.21"
   build_frameworks -Dcodec=paddock-jackson -pl no-framework,dropwizard,micronaut,quarkus generate-sources
   compile_quickstart '' -p "$(libraries_of no-framework)" "$frameworks/no-framework/src/main/java/module-info.java"
-  quickstart -p "$frameworks/classes:$(libraries_of no-framework)" -m blog/blog.Quickstart
-  for framework in dropwizard micronaut quarkus; do quickstart_on "$framework"; done
-  old_annotations=$(libraries_of quarkus | tr : '\n' | grep -F jackson-annotations-2.21.jar)
+  quickstart -p "$frameworks/classes:$(libraries_of no-framework)" --add-modules ALL-MODULE-PATH -m blog/blog.Quickstart
+  quickstart_on dropwizard
+  quickstart_on micronaut
   expect 'with paddock-jackson2' bash -c '! "$@"' - \
-    "$java" "${short_jvm[@]}" -cp "$frameworks/classes:$old_annotations:$(libraries_of no-framework)" blog.Quickstart
+    "$java" "${short_jvm[@]}" -cp "$frameworks/classes:$(libraries_of quarkus)" blog.Quickstart
 }
