@@ -147,19 +147,7 @@ public interface Protector {
   OwnEvictions ownEvictions();
 
   /**
-   * Records the prefix that the application gives this cache's keys, unless it is known already.
-   *
-   * @param key a key that the caller is using, or null
-   * @param lookUp returns the caller's prefix, which may be empty, or null if it cannot tell
-   */
-  void learnKeyPrefix(byte @Nullable [] key, Supplier<@Nullable String> lookUp);
-
-  /** Returns whether this process is loading a key, or waiting for its load. */
-  boolean isLoading(KeyRange key);
-
-  /**
-   * Returns the clear marks of this cache's keys in a range. A key counts as this cache's if it has
-   * the cache's prefix, or if it {@linkplain #isLoading is loading}.
+   * Returns the clear marks of this cache's keys in a range; none if it seems to name no such key.
    */
   Set<KeyRange> clearMarksOf(KeyRange range);
 

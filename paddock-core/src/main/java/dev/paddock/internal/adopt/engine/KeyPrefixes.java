@@ -12,94 +12,78 @@ import dev.paddock.internal.adopt.KeyRange;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Recognizes a cache's keys by the prefixes that the application has configured. Thread-safe.
- *
- * <p>A prefix may depend on the request, so a cache can have one for each tenant. If it has the
- * form {@code <tenant><name>::}, or is not known, then Spring's {@code <name>::} identifies the
- * keys of all tenants.
+ * Recognizes a cache's keys by its name, or by the beginnings of the keys that it has missed.
+ * Mistaking another key for one of them costs a command, and at worst a second load. Thread-safe.
  */
 final class KeyPrefixes {
-  /** Limits both the prefixes and the lookups that find none. */
   private static final int MAX_PREFIXES = 64;
 
   private final String cacheName;
+  private final String name;
   private final String usualPrefix;
   private final Set<String> prefixes = new CopyOnWriteArraySet<>();
-  private final AtomicInteger futileLookups = new AtomicInteger();
-  private volatile boolean isConfigurationKnown;
-  private volatile boolean hasTextBeforeName;
 
   KeyPrefixes(String cacheName) {
     this.cacheName = cacheName;
-    this.usualPrefix = asKeyText(cacheName + "::");
+    this.name = KeyRange.key((cacheName + ":").getBytes(UTF_8)).text();
+    this.usualPrefix = name + ":";
+    prefixes.add(usualPrefix);
   }
 
-  private static String asKeyText(String text) {
-    return KeyRange.key(text.getBytes(UTF_8)).text();
-  }
-
-  /** Looks up the prefix if that of the key is new, or, without a key, if none is known. */
-  void learn(byte @Nullable [] key, Supplier<@Nullable String> lookUp) {
-    if (futileLookups.get() >= MAX_PREFIXES || prefixes.size() >= MAX_PREFIXES || isKnown(key)) {
-      return;
-    }
-    String prefix = lookUp.get();
-    if (prefix != null && !prefix.isEmpty()) {
-      prefixes.add(asKeyText(prefix));
-    }
-    // Check the key too, because a subclass of Spring's cache may add text of its own.
-    if ((prefix != null && asKeyText(prefix).indexOf(usualPrefix) > 0)
-        || (key != null && KeyRange.key(key).text().indexOf(usualPrefix) > 0)) {
-      hasTextBeforeName = true;
-    }
-    if (prefix != null) {
-      isConfigurationKnown = true;
-    }
-    if (!isKnown(key)) {
-      futileLookups.incrementAndGet();
+  void learn(KeyRange engineKey) {
+    String key = engineKey.withSignalPrefixLike(KeyRange.ALL).text();
+    int at = key.indexOf(name);
+    int end = at < 0 ? endOfConstantPart(key) : at + name.length();
+    String prefix = key.substring(0, key.startsWith(":", end) ? end + 1 : end);
+    if (at < 0 && prefixes.stream().noneMatch(prefix::startsWith)) {
+      prefixes.add(prefixes.size() < MAX_PREFIXES ? widenToSiblings(prefix) : "");
+    } else if (at >= 0 && prefixes.size() < MAX_PREFIXES) {
+      prefixes.add(prefix);
     }
   }
 
-  private boolean isKnown(byte @Nullable [] key) {
-    if (key == null) {
-      return isConfigurationKnown;
-    }
-    for (String prefix : prefixes) {
-      if (startsWith(key, prefix)) {
-        return true;
+  /** Returns the leading parts that a prefix shares with a known one. The rest is an ID. */
+  private String widenToSiblings(String prefix) {
+    for (int end = prefix.lastIndexOf(':'); end >= 0; end = prefix.lastIndexOf(':', end - 1)) {
+      String shared = prefix.substring(0, end + 1);
+      if (prefixes.stream().anyMatch(known -> known.startsWith(shared))) {
+        return shared;
       }
     }
-    return false;
+    return prefix;
   }
 
-  /** Does not copy the key, because this runs on every hit. */
-  private static boolean startsWith(byte[] key, String prefix) {
-    int same = 0;
-    while (same < Math.min(key.length, prefix.length())
-        && Byte.toUnsignedInt(key[same]) == prefix.charAt(same)) {
-      same++;
+  /**
+   * Guesses where a key's ID begins: at a number that follows a separator, or else at its last
+   * part.
+   */
+  private static int endOfConstantPart(String key) {
+    for (int i = 0; i < key.length(); i++) {
+      if (Character.isDigit(key.charAt(i))
+          && (i == 0 || !Character.isLetterOrDigit(key.charAt(i - 1)))) {
+        return i;
+      }
     }
-    return same == prefix.length();
+    return key.lastIndexOf(':') + 1;
   }
 
-  /** Returns the clear marks of the prefixes that a range's keys may have. */
+  /** Returns the clear marks of the keys that a range may name; none if it is another cache's. */
   Set<KeyRange> clearMarksOf(KeyRange range) {
     String start = range.isPattern() ? range.literalStart() : range.text();
-    if ((hasTextBeforeName || !isConfigurationKnown) && start.contains(usualPrefix)) {
+    if (start.contains(usualPrefix)) {
       return singleton(new KeyRange(start, false).clearMark(cacheName));
     }
     Set<KeyRange> marks = emptySet();
-    for (String prefix : isConfigurationKnown ? prefixes : singleton(usualPrefix)) {
+    for (String prefix : prefixes) {
       if (start.startsWith(prefix) || (range.isPattern() && prefix.startsWith(start))) {
         marks = new LinkedHashSet<>(marks);
         marks.add(new KeyRange(prefix, false).clearMark(cacheName));
       }
     }
-    return marks;
+    return marks.isEmpty() && start.contains(name)
+        ? singleton(new KeyRange(start, false).clearMark(cacheName))
+        : marks;
   }
 }

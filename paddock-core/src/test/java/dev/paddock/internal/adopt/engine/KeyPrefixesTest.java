@@ -7,7 +7,6 @@ package dev.paddock.internal.adopt.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.adopt.KeyRange;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class KeyPrefixesTest {
   private final KeyPrefixes prefixes = new KeyPrefixes("users");
-  private final AtomicInteger lookups = new AtomicInteger();
 
   private static KeyRange range(String text) {
     return new KeyRange(text, text.contains("*"));
@@ -26,88 +24,91 @@ final class KeyPrefixesTest {
     return range(key).clearMark("users");
   }
 
-  private void use(String key, String prefix) {
-    prefixes.learn(
-        range(key).bytes(),
-        () -> {
-          lookups.incrementAndGet();
-          return prefix;
-        });
-  }
-
   @ParameterizedTest
   @CsvSource({
     "users::1, users::1",
     "users::*, users::1",
     "us*, users::1",
     "*, users::1",
-    "app:users::1*, app:users::1"
+    "app:users::1*, app:users::1",
+    "app:users:*, app:users:1"
   })
-  void unknownPrefix_isTakenToEndInSpringsUsualOne(String range, String key) {
+  void rangeWithTheCachesName_isRecognizedWithoutAMiss(String range, String key) {
     assertThat(prefixes.clearMarksOf(range(range))).containsExactly(markOf(key));
-    assertThat(prefixes.clearMarksOf(range("lock:users:7"))).isEmpty();
   }
 
   @ParameterizedTest
-  @CsvSource({"u:, u:2", "u:, u:*", "app:users::, app:*", "users::, users::2", "users:, users:2"})
-  void configuredPrefix_isRecognizedBeforeAnyKeyIsUsed(String prefix, String range) {
-    prefixes.learn(null, () -> prefix);
-
-    assertThat(prefixes.clearMarksOf(range(range))).containsExactly(markOf(prefix + 1));
-  }
-
-  @ParameterizedTest
-  @ValueSource(
-      strings = {"orders::*", "users", "users:7", "lock:users:7", "lock:users::7", "superusers::7"})
-  void keysWithoutTheConfiguredPrefix_haveNoMark(String range) {
-    use("users::1", "users::");
+  @ValueSource(strings = {"orders::1", "orders::*", "session:*", "users"})
+  void otherKeys_haveNoMark(String range) {
+    prefixes.learn(range("app:users::1"));
 
     assertThat(prefixes.clearMarksOf(range(range))).isEmpty();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"1", "rate:1", "rate:*", "*", "users::1", "shop:user:7"})
-  void emptyPrefix_claimsNoKey(String range) {
-    use("1", "");
-    use("shop:user:42", "");
-
+  @CsvSource({"u:1, u:2", "u:1, u:*", "app:users::1, app:*", "pdk:adopted:signal:u:1, u:2"})
+  void otherPrefix_isRecognizedAfterAMiss(String missed, String range) {
     assertThat(prefixes.clearMarksOf(range(range))).isEmpty();
-  }
 
-  @Test
-  void tenants_haveTheirOwnMarks_evenIfThisProcessHasNotServedThem() {
-    use("a:users::1", "a:users::");
-    use("b:users::1", "b:users::");
+    prefixes.learn(range(missed));
 
-    assertThat(prefixes.clearMarksOf(range("a:*"))).containsExactly(markOf("a:users::1"));
-    assertThat(prefixes.clearMarksOf(range("c:users::1"))).containsExactly(markOf("c:users::1"));
-    assertThat(prefixes.clearMarksOf(range("*")))
-        .containsOnly(markOf("a:users::1"), markOf("b:users::1"));
-  }
-
-  @Test
-  void keyWithTextBeforeTheConfiguredPrefix_countsAsATenants() {
-    use("a:users::1", "users::");
-
-    assertThat(prefixes.clearMarksOf(range("a:users::2"))).containsExactly(markOf("a:users::2"));
-  }
-
-  @Test
-  void knownPrefix_isNotLookedUpAgain() {
-    use("users::1", "users::");
-    use("users::2", "users::");
-
-    assertThat(lookups).hasValue(1);
+    assertThat(prefixes.clearMarksOf(range(range))).containsExactly(markOf(missed));
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void lookups_whetherOrNotTheyFindAPrefix_endAtTheLimitAndClaimNoOtherKey(boolean found) {
+  @CsvSource({
+    "shop:user:42, shop:user:7",
+    "shop:user:42:profile, shop:user:7:profile",
+    "shop:user:ann, shop:user:bob",
+    "user_42, user_7"
+  })
+  void keyWithoutTheCachesName_claimsNoOtherKeysOfTheApplication(String missed, String sibling) {
+    prefixes.learn(range(missed));
+
+    assertThat(prefixes.clearMarksOf(range(sibling))).containsExactly(markOf(missed));
+    assertThat(prefixes.clearMarksOf(range("shop:session:42"))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "user:ann:profile, user:bob:profile, user:mary:profile",
+    "doc:a1-22, doc:b7-31, doc:f4-58"
+  })
+  void idsThatAreNotNumbers_areRecognizedAfterTwoMisses(String first, String second, String next) {
+    prefixes.learn(range(first));
+    prefixes.learn(range(second));
+
+    assertThat(prefixes.clearMarksOf(range(next))).containsExactly(markOf(next));
+    assertThat(prefixes.clearMarksOf(range("session:1"))).isEmpty();
+  }
+
+  @Test
+  void manyPrefixesInOneNamespace_makeOnlyThatNamespaceCount() {
     for (int i = 0; i < 100; i++) {
-      use("tenant" + i + ":key", found ? "tenant" + i + ":" : null);
+      prefixes.learn(range("shop:u" + i + ":profile"));
     }
 
-    assertThat(lookups).hasValue(64);
+    assertThat(prefixes.clearMarksOf(range("shop:new:profile"))).isNotEmpty();
     assertThat(prefixes.clearMarksOf(range("session:1"))).isEmpty();
+  }
+
+  @Test
+  void tenants_haveTheirOwnMarks() {
+    prefixes.learn(range("a:users::1"));
+    prefixes.learn(range("b:users::1"));
+
+    assertThat(prefixes.clearMarksOf(range("a:*"))).containsExactly(markOf("a:users::1"));
+    assertThat(prefixes.clearMarksOf(range("*")))
+        .containsOnly(markOf("users::1"), markOf("a:users::1"), markOf("b:users::1"));
+  }
+
+  @Test
+  void tooManyPrefixes_makeEveryKeyCount() {
+    for (int i = 0; i < 64; i++) {
+      assertThat(prefixes.clearMarksOf(range("unknown:1"))).isEmpty();
+      prefixes.learn(range("tenant" + i + ":key"));
+    }
+
+    assertThat(prefixes.clearMarksOf(range("unknown:1"))).containsExactly(markOf("unknown:1"));
   }
 }
