@@ -66,10 +66,25 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
     }
   }
 
-  public static final class FactoryMadeException extends RuntimeException {
-    private FactoryMadeException(String message, Throwable cause) {
+  private static final class PrivateException extends RuntimeException {
+    private PrivateException(String message, Throwable cause) {
       super(message, cause);
     }
+  }
+
+  static final class SingletonException extends RuntimeException {
+    private SingletonException() {
+      super("busy");
+    }
+  }
+
+  @Test
+  void listedTypeThatHidesItsConstructor_isSharedAsItIs() {
+    start(1);
+    Protector.of(nodes.get(0).cache).configureOverload(List.of(SingletonException.class), () -> "");
+    Throwable only = new SingletonException();
+
+    assertThat(waitersFailures(() -> only)).containsOnly(only);
   }
 
   private String secret() {
@@ -137,13 +152,13 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
   }
 
   @Test
-  void exceptionsWithoutAPublicClassOrConstructor_areCopiedToo() {
+  void exceptionsThatAreNotPublic_areCopiedToo() {
     start(1);
 
     List<Throwable> failures =
         waitersFailures(() ->
             new HiddenException(
-                secret(), new FactoryMadeException(secret(), new SQLTimeoutException())));
+                secret(), new PrivateException(secret(), new SQLTimeoutException())));
 
     assertThat(failures)
         .doesNotHaveDuplicates()
@@ -152,7 +167,7 @@ public final class SharedFailuresTest extends ClaimLoopFixture {
                 .isExactlyInstanceOf(HiddenException.class)
                 .hasMessageNotContaining("secret")
                 .cause()
-                .isExactlyInstanceOf(FactoryMadeException.class)
+                .isExactlyInstanceOf(PrivateException.class)
                 .hasMessageNotContaining("secret"));
   }
 

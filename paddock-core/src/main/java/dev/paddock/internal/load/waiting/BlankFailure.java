@@ -133,10 +133,16 @@ public final class BlankFailure {
   private static @Nullable Plan planConstructorCall(Throwable model, @Nullable Plan cause) {
     return Arrays.stream(model.getClass().getDeclaredConstructors())
         .filter(each -> Arrays.stream(each.getParameterTypes()).allMatch(p -> canPass(p, cause)))
-        .filter(Constructor::trySetAccessible)
+        .filter(each -> !isHiddenOnPurpose(each) && each.trySetAccessible())
         .min(BEST_CONSTRUCTOR_FIRST)
         .map(best -> new Plan(model.getClass(), () -> construct(best, model, create(cause))))
         .orElse(null);
+  }
+
+  /** A class that hides its constructor controls its instances, as a singleton does. */
+  private static boolean isHiddenOnPurpose(Constructor<?> constructor) {
+    return Modifier.isPrivate(constructor.getModifiers())
+        && !Modifier.isPrivate(constructor.getDeclaringClass().getModifiers());
   }
 
   private static boolean canPass(Class<?> parameter, @Nullable Plan cause) {

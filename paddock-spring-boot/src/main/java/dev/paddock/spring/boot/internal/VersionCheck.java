@@ -33,7 +33,9 @@ public final class VersionCheck
   static void checkBoot(@Nullable String version) {
     if (version != null && version.matches("(2|3\\.[0-4])\\..*")) {
       throw new IllegalStateException(
-          "Paddock needs Spring Boot 3.5 or later, but this application runs on " + version + ".");
+          "Paddock needs Spring Boot 3.5 or later, but this application runs on "
+              + version
+              + ". Upgrade Spring Boot.");
     }
   }
 }
