@@ -14,6 +14,7 @@
  *   <li>{@code InactiveAutoConfiguration} and {@code InactiveSwitch} warn an application in which
  *       Paddock is switched off.
  *   <li>{@code DirectMemoryWarning} warns if the JVM leaves Lettuce too little direct memory.
+ *   <li>{@code VersionCheck} refuses versions of Spring Boot and Lettuce that are too old.
  * </ul>
  */
 @NullMarked
