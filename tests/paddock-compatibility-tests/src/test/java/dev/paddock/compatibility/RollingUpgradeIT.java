@@ -165,23 +165,22 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void rememberedHolder_keepsOnlyTheLastReleaseOut() {
+  void rememberedHolder_doesNotKeepTheOtherVersionOut() {
     String uri = deployment.redis.uri();
-    Operations current = deployment.application;
     // A holder that has crashed, and whose lease has ended while its key is still there.
-    long token = Long.parseLong(current.startJob(uri, key));
+    long token = Long.parseLong(first.startJob(uri, key));
     String lockKey = lockKey();
     RedisSnapshot remembered = RedisSnapshot.take(deployment.redis.console(), lockKey);
-    current.finishJob();
+    first.finishJob();
     remembered.restore(deployment.redis.console());
+    assertThat(second.tryLock(uri, key)).isNull();
     deployment.redis.console().command("PEXPIRE", lockKey, retainedMillis(lockKey) - 1);
 
-    assertThat(released.operations().tryLock(uri, key)).isNull();
-    assertThat(current.tryLock(uri, key)).asLong().isGreaterThan(token);
-    assertThat(released.operations().tryLock(uri, key)).isNull();
-    current.unlock();
-    assertThat(released.operations().tryLock(uri, key)).isNotNull();
-    released.operations().unlock();
+    assertThat(second.tryLock(uri, key)).asLong().isGreaterThan(token);
+    assertThat(first.tryLock(uri, key)).isNull();
+    second.unlock();
+    assertThat(first.tryLock(uri, key)).isNotNull();
+    first.unlock();
   }
 
   private static long retainedMillis(String lockKey) {
