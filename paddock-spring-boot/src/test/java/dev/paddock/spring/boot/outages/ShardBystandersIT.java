@@ -213,10 +213,7 @@ final class ShardBystandersIT {
               "paddock.command-timeout="
                   + (feature == ClusterFeature.ADOPTED_CACHE ? "10m" : "5s"));
       if (client == ClusterClient.REFRESH_SCOPED_JEDIS) {
-        // A refresh during the first read of the topology would fail it, for a minute.
-        PaddockThreads ofThisLock = new PaddockThreads();
         app.context.getBean(LeaseLock.class);
-        ofThisLock.awaitTopology();
         app.context.getBean(RefreshScope.class).refreshAll();
       }
       return app;
