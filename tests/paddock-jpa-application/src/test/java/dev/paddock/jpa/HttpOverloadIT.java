@@ -239,7 +239,8 @@ final class HttpOverloadIT {
   }
 
   private static Throwable okHttpFailure(String path, Duration callTimeout) {
-    var client = new OkHttpClient.Builder().callTimeout(callTimeout).build();
+    // With fast fallback, an interrupt would end the call with an InterruptedException.
+    var client = new OkHttpClient.Builder().fastFallback(false).callTimeout(callTimeout).build();
     var request = new okhttp3.Request.Builder().url(url(path)).build();
     return catchThrowable(() -> {
       try (var response = client.newCall(request).execute()) {
