@@ -50,7 +50,7 @@ final class NothingLeft implements Invariant {
       return CHANGE_LOG_TTL;
     }
     if (application.confirms(ConfirmLoads.AUTO)
-        && (left.isReceipt() || (left.replacesReceipt() && followsDelete(history, left)))) {
+        && (left.isReceipt() || (left.replacesReceipt() && mayBeUnconfirmed(history, left)))) {
       return RECEIPT_TTL;
     }
     if (!left.isReceipt() && !isNeedless(history, left)) {
@@ -72,13 +72,16 @@ final class NothingLeft implements Invariant {
 
   /**
    * Whether the record may belong to an unconfirmed value, and so last as long as a receipt. That
-   * happens after a plain delete, after an unprotected instance's write, and after a fault.
+   * happens after a plain delete, after an unprotected instance's write, after a fault, and after a
+   * load that found the mark of its key's eviction.
    */
-  private static boolean followsDelete(History history, LeaseRecord left) {
+  private static boolean mayBeUnconfirmed(History history, LeaseRecord left) {
     return !history.application.healthy()
         || callsOfCache(history, left)
             .anyMatch(call ->
-                call.is(Kind.DELETE) || (call.action.isWrite() && !history.modes.wasOnFor(call)));
+                call.is(Kind.DELETE)
+                    || (call.is(Kind.EVICT) && left.name().endsWith(":" + call.action.redisKey()))
+                    || (call.action.isWrite() && !history.modes.wasOnFor(call)));
   }
 
   /**
