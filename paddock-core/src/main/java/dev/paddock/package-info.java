@@ -18,7 +18,7 @@
  *       it is <em>stale</em>.
  *   <li>A <em>negative entry</em> records that the source has no value for a key.
  *   <li>The <em>executor</em> runs asynchronous calls, background loads and callbacks. By default
- *       it uses virtual threads.
+ *       it uses virtual threads, and platform threads while every carrier is busy.
  * </ul>
  */
 @NullMarked

@@ -6,12 +6,17 @@ package dev.paddock.internal;
 
 import static java.util.concurrent.CompletableFuture.supplyAsync;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class SystemEnvironmentTest {
@@ -66,9 +71,39 @@ final class SystemEnvironmentTest {
   void executor_usesVirtualThreads() {
     SystemEnvironment environment = SystemEnvironment.create();
     try {
-      assertThat(supplyAsync(Thread::currentThread, environment.executor()).join().isVirtual())
-          .isTrue();
+      // A stall of the machine can hand a task to a platform thread.
+      assertThat(
+              Stream.generate(() -> supplyAsync(Thread::currentThread, environment.executor()))
+                  .limit(100)
+                  .map(CompletableFuture::join))
+          .anyMatch(Thread::isVirtual);
     } finally {
+      environment.close();
+    }
+  }
+
+  @Test
+  void executor_runsTasks_whileEveryCarrierComputes() throws Exception {
+    int carriers = Runtime.getRuntime().availableProcessors();
+    CountDownLatch computing = new CountDownLatch(carriers);
+    AtomicBoolean done = new AtomicBoolean();
+    SystemEnvironment environment = SystemEnvironment.create();
+    try {
+      for (int i = 0; i < carriers; i++) {
+        Thread.startVirtualThread(() -> {
+          computing.countDown();
+          while (!done.get()) {
+            Thread.onSpinWait();
+          }
+        });
+      }
+      computing.await();
+
+      assertThat(supplyAsync(() -> Thread.currentThread().getName(), environment.executor()))
+          .succeedsWithin(Duration.ofSeconds(30), STRING)
+          .startsWith("paddock-task-");
+    } finally {
+      done.set(true);
       environment.close();
     }
   }
