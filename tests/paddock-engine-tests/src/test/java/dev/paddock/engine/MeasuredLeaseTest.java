@@ -76,6 +76,21 @@ final class MeasuredLeaseTest {
     assertThat(nextLease(a, b)).isEqualTo(Duration.ofMillis(1_602));
   }
 
+  @ParameterizedTest
+  @CsvSource({"2000, 15", "60000, 6"})
+  void lease_ofALoadThatIsSlowerThanAllBefore_growsUpToItsCap(int capMillis, int renewals) {
+    Node a = node("a", builder -> builder.leaseCap(Duration.ofMillis(capMillis)));
+    load(a, 1, Duration.ofMillis(10));
+
+    load(a, 1, Duration.ofSeconds(10));
+
+    // A lease that stayed at one second would need 29 renewals.
+    assertThat(a.events(CacheEvent.LeaseRenewed.class)).hasSize(renewals);
+    assertThat(a.events(CacheEvent.LeaseLost.class)).isEmpty();
+    assertThat(a.events(CacheEvent.LeaseEnded.class).getLast().margin())
+        .isBetween(Duration.ofSeconds(1), Duration.ofMillis(capMillis));
+  }
+
   @Test
   void leaseDuration_withRareLoads_stillAdaptsToLoadTimes() {
     Node a = node("a", builder -> builder);

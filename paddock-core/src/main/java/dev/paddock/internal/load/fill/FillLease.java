@@ -45,13 +45,10 @@ public final class FillLease {
   private final EventDispatcher<CacheEvent> events;
   private final String cacheName;
   private final StoreKey key;
+  private final LeaseSizing sizing;
   private final long leaseMillis;
-  private final long graceMillis;
   private final long sentNanos;
   private final long lossWarningMarginNanos;
-
-  /** The delay before the first renewal; 0 if renewal is off. */
-  private final long firstRenewalDelayNanos;
 
   public final String owner;
   public final long epoch;
@@ -71,6 +68,9 @@ public final class FillLease {
   /** Whether {@link #start} was called, which it never is for a borrowed lease. */
   private boolean started;
 
+  /** The duration of the grant, or of the last renewal that succeeded. */
+  private long lastMillis;
+
   private volatile long validUntilNanos;
   private int renewals;
   private volatile boolean expiredLocally;
@@ -89,8 +89,7 @@ public final class FillLease {
       boolean borrowed,
       long sentNanos,
       long leaseMillis,
-      long graceMillis,
-      long firstRenewalDelayNanos) {
+      LeaseSizing sizing) {
     this.env = env;
     this.gateway = gateway;
     this.events = events;
@@ -103,8 +102,8 @@ public final class FillLease {
     this.borrowed = borrowed;
     this.refused = reply.isHeldByAnother();
     this.leaseMillis = leaseMillis;
-    this.graceMillis = graceMillis;
-    this.firstRenewalDelayNanos = firstRenewalDelayNanos;
+    this.lastMillis = leaseMillis;
+    this.sizing = sizing;
     this.sentNanos = sentNanos;
     this.lossWarningMarginNanos = Math.min(leaseMillis * 100_000L, 100_000_000L);
     this.validUntilNanos = sentNanos + leaseMillis * 1_000_000L;
@@ -114,8 +113,8 @@ public final class FillLease {
     lock.lock();
     try {
       started = true;
-      if (firstRenewalDelayNanos > 0) {
-        renewTimer = env.schedule(this::renew, firstRenewalDelayNanos);
+      if (sizing.renews()) {
+        renewTimer = env.schedule(this::renew, sizing.firstRenewalDelayNanos(leaseMillis));
       }
       armLossTimer();
     } finally {
@@ -124,7 +123,7 @@ public final class FillLease {
   }
 
   private long renewalIntervalNanos() {
-    return leaseMillis * 1_000_000L / 3;
+    return lastMillis * 1_000_000L / 3;
   }
 
   private void armLossTimer() {
@@ -153,7 +152,8 @@ public final class FillLease {
   }
 
   private void renew() {
-    long sentNanos = env.nanoTime();
+    long now = env.nanoTime();
+    long millis = sizing.renewalMillis(leaseMillis, now - sentNanos);
     lock.lock();
     try {
       if (state == State.ENDED || state == State.LOST) {
@@ -167,11 +167,11 @@ public final class FillLease {
         cacheName,
         "EXTEND",
         key,
-        () -> gateway.store().extend(key, owner, epoch, leaseMillis, graceMillis),
-        (outcome, error) -> onRenewed(sentNanos, outcome));
+        () -> gateway.store().extend(key, owner, epoch, millis, FillWriter.graceMillis(millis)),
+        (outcome, error) -> onRenewed(now, millis, outcome));
   }
 
-  private void onRenewed(long sentNanos, @Nullable ExtendOutcome outcome) {
+  private void onRenewed(long sentNanos, long millis, @Nullable ExtendOutcome outcome) {
     List<Runnable> toNotify = List.of();
     boolean renewed = false;
     lock.lock();
@@ -188,18 +188,19 @@ public final class FillLease {
         }
         toNotify = takeCallbacks();
       } else {
-        long next = renewalIntervalNanos();
+        long next;
         if (outcome == ExtendOutcome.EXTENDED) {
           renewed = true;
           renewals++;
-          long until = sentNanos + leaseMillis * 1_000_000L;
+          lastMillis = millis;
+          long until = sentNanos + millis * 1_000_000L;
           // A reply that arrives out of order must not shorten the lease.
           if (until - validUntilNanos > 0) {
             validUntilNanos = until;
           }
-          next -= env.nanoTime() - sentNanos;
+          next = renewalIntervalNanos() - (env.nanoTime() - sentNanos);
         } else {
-          next /= 2;
+          next = renewalIntervalNanos() / 2;
         }
         renewTimer = env.schedule(this::renew, next);
       }
@@ -287,6 +288,7 @@ public final class FillLease {
     return expiredLocally;
   }
 
+  /** Returns the duration that was granted. A renewal may ask for more. */
   public long leaseMillis() {
     return leaseMillis;
   }
