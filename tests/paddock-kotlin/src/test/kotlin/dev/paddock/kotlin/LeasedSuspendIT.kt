@@ -42,10 +42,10 @@ class LeasedSuspendIT {
         @Leased("job:eu", waitTime = "1h")
         open suspend fun waiting(work: () -> Unit) = work()
 
-        @Leased("flow")
+        @Leased("flow", whenHeld = Leased.WhenHeld.SKIP)
         open fun flow(): Flow<Int> = flowOf(1, 2)
 
-        @Leased("flow")
+        @Leased("flow", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun suspendingFlow(): Flow<Int> = flowOf(3, 4)
     }
 

@@ -24,7 +24,7 @@ class WithoutCoroutinesReactorIT {
     @EnableAutoConfiguration
     @EnableCaching
     open class Reports {
-        @Leased("report")
+        @Leased("report", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun write(): String? = "written"
 
         @Cacheable("reports")

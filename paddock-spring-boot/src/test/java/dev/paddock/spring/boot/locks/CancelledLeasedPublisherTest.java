@@ -78,7 +78,7 @@ final class CancelledLeasedPublisherTest {
       return work;
     }
 
-    @Leased(value = "account", leaseTime = "50ms")
+    @Leased(value = "account", leaseTime = "50ms", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional
     public Mono<String> withShortLease() {
       return Mono.just("saved");
@@ -100,7 +100,7 @@ final class CancelledLeasedPublisherTest {
       this.ledger = ledger;
     }
 
-    @Leased(value = "account", key = "#id")
+    @Leased(value = "account", key = "#id", waitTime = "10s")
     public CompletableFuture<Void> deposit(long id, long amount) {
       return ledger.deposit(id, amount).toFuture();
     }

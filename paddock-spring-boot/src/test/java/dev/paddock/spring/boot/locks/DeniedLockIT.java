@@ -39,13 +39,13 @@ final class DeniedLockIT {
   private final AtomicInteger attempts = new AtomicInteger();
 
   static class Orders {
-    @Leased("order")
+    @Leased(value = "order", whenHeld = Leased.WhenHeld.SKIP)
     public void confirm() {}
 
     @Leased(value = "order", waitTime = "1h")
     public void confirmInTurn() {}
 
-    @Leased("order")
+    @Leased(value = "order", whenHeld = Leased.WhenHeld.SKIP)
     public CompletableFuture<String> confirmLater() {
       return CompletableFuture.completedFuture("ran");
     }

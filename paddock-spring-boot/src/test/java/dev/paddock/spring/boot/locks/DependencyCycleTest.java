@@ -101,7 +101,7 @@ final class DependencyCycleTest {
     public void work() {}
 
     @Scheduled(cron = "${report.cron:-}")
-    @Leased("job")
+    @Leased("report")
     public void report() {}
   }
 

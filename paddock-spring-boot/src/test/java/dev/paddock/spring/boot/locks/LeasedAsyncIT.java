@@ -48,7 +48,7 @@ final class LeasedAsyncIT {
   private static RedisServerProcess server;
 
   static class Jobs {
-    @Leased("blocking")
+    @Leased(value = "blocking", whenHeld = Leased.WhenHeld.SKIP)
     public String blocking() {
       return "ran";
     }

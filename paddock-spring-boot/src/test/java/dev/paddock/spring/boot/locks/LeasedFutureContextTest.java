@@ -62,7 +62,7 @@ final class LeasedFutureContextTest {
     }
 
     @Async
-    @Leased("export")
+    @Leased(value = "export", whenHeld = Leased.WhenHeld.SKIP)
     public CompletableFuture<String> runAsync() {
       return CompletableFuture.completedFuture(tenant.get());
     }

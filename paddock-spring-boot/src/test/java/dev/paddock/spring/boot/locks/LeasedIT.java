@@ -57,7 +57,7 @@ final class LeasedIT {
       return promise;
     }
 
-    @Leased("report")
+    @Leased(value = "report", whenHeld = Leased.WhenHeld.SKIP)
     public @Nullable String report() throws InterruptedException {
       tokens.add(CurrentLease.get().orElseThrow().fencingToken());
       entered.countDown();
@@ -78,7 +78,7 @@ final class LeasedIT {
     @Leased(value = "request", waitTime = "10ms")
     public void request() {}
 
-    @Leased("async")
+    @Leased(value = "async", whenHeld = Leased.WhenHeld.SKIP)
     public CompletableFuture<String> async() {
       entered.countDown();
       return promise;

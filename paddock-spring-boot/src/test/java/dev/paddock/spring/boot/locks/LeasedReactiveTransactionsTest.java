@@ -56,7 +56,7 @@ final class LeasedReactiveTransactionsTest {
       return book(Mono.empty());
     }
 
-    @Leased(value = "mail", atLeastFor = "1h")
+    @Leased(value = "mail", atLeastFor = "1h", waitTime = "0s")
     public Mono<String> mail(String address) {
       return Mono.just("sent");
     }

@@ -62,14 +62,14 @@ final class LeasedTransactionsTest {
   record Committed(Runnable action) {}
 
   static class Accounts {
-    @Leased("plain")
+    @Leased(value = "plain", whenHeld = Leased.WhenHeld.SKIP)
     public void plain() {}
 
-    @Leased("nested")
+    @Leased(value = "nested", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional(propagation = Propagation.NESTED)
     public void nested() {}
 
-    @Leased("suspending")
+    @Leased(value = "suspending", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional(propagation = Propagation.NOT_SUPPORTED)
     public void suspending() {}
 

@@ -29,7 +29,7 @@ final class LeasedWithoutSpringDataRedisTest {
 
   static class Invoices implements Runnable {
     @Override
-    @Leased("invoices")
+    @Leased(value = "invoices", whenHeld = Leased.WhenHeld.SKIP)
     public void run() {}
   }
 

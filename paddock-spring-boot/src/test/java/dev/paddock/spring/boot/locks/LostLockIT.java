@@ -48,7 +48,7 @@ final class LostLockIT {
       work.run();
     }
 
-    @Leased(value = "lost-minimum", atLeastFor = "1h")
+    @Leased(value = "lost-minimum", atLeastFor = "1h", waitTime = "0s")
     public void runHourly(Runnable work) {
       work.run();
     }

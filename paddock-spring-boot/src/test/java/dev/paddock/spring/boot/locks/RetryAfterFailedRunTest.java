@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -38,7 +39,7 @@ final class RetryAfterFailedRunTest {
   private final Jobs jobs = application.getBean(Jobs.class);
 
   static class Jobs {
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public void blocking(Runnable work) {
       work.run();
     }
@@ -55,17 +56,17 @@ final class RetryAfterFailedRunTest {
       return task;
     }
 
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public Mono<Void> publisher(Mono<Void> work) {
       return work;
     }
 
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public Flux<String> rows(Flux<String> work) {
       return work;
     }
 
-    @Leased(value = "job", key = "#p0", atLeastFor = "1h")
+    @Leased(value = "job", key = "#p0", atLeastFor = "1h", waitTime = "0s")
     public void keyed(int id, Runnable work) {
       work.run();
     }
@@ -73,6 +74,7 @@ final class RetryAfterFailedRunTest {
     @Leased(value = "job", atLeastFor = "1h")
     public void succeeding() {}
 
+    @Scheduled(fixedDelay = 1)
     @Leased("job")
     public void failingWithoutHold() {
       fail();

@@ -70,26 +70,26 @@ final class RetryableLeasedTest {
 
   @Retryable(maxRetries = 2, delay = 1)
   static class Jobs {
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public void held(Runnable work) {
       work.run();
     }
 
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public Mono<Void> publisher(Consumer<Lease> work) {
       return Mono.deferContextual(
           context -> Mono.fromRunnable(() -> work.accept(context.get(Lease.class))));
     }
 
     @Async
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public CompletableFuture<Void> async(Runnable work) {
       work.run();
       return CompletableFuture.completedFuture(null);
     }
 
     @Transactional
-    @Leased(value = "job", atLeastFor = "1h")
+    @Leased(value = "job", atLeastFor = "1h", waitTime = "0s")
     public void transactional(Runnable work) {
       work.run();
     }

@@ -34,7 +34,7 @@ final class SwitchedOffLocksTest {
           .withBean(Billing.class);
 
   static class Billing {
-    @Leased("billing")
+    @Leased(value = "billing", waitTime = "10s")
     public boolean holdsLock() {
       return CurrentLease.get().isPresent();
     }

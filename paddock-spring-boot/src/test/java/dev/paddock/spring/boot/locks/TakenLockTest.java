@@ -29,18 +29,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 
 /** Tests that a taken lock loses no work under default settings. */
-@ExtendWith(OutputCaptureExtension.class)
 final class TakenLockTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -61,11 +57,6 @@ final class TakenLockTest {
     @Leased(value = "order", key = "#id")
     public Mono<String> shipAsMono(int id) {
       return Mono.just("shipped " + id);
-    }
-
-    @Leased("report")
-    public CompletableFuture<String> report(String tenant) {
-      return CompletableFuture.completedFuture(tenant);
     }
   }
 
@@ -132,30 +123,14 @@ final class TakenLockTest {
   }
 
   @Test
-  void scheduledLoop_skipsWhatAnotherInstanceHas_andWarnsOnce(CapturedOutput output) {
-    List.of("order:2", "order:3", "report").forEach(name -> take(there, name));
-    List<String> results = new ArrayList<>();
-
-    onScheduler(() -> {
-      for (int id = 1; id <= 4; id++) {
-        results.add(env.await(orders.ship(id), LIMIT));
-      }
-      results.add(env.await(orders.report("north"), LIMIT));
-    });
-
-    assertThat(results).containsExactly("shipped 1", null, null, "shipped 4", null);
-    assertThat(output).containsOnlyOnce("ship(): skipped a call from a @Scheduled method");
-  }
-
-  @Test
-  void scheduledCallWithoutAKey_whoseLockThisProcessHasForOtherWork_fails() {
-    take(here, "report");
+  void callFromAScheduledMethod_waitsLikeAnyOther() {
+    Lease holder = take(there, "order:7");
     List<CompletableFuture<String>> results = new ArrayList<>();
+    onScheduler(() -> results.add(orders.ship(7)));
+    env.advance(Duration.ofSeconds(9));
 
-    onScheduler(() -> results.add(orders.report("north")));
-    env.run();
+    env.await(holder.releaseAsync(), LIMIT);
 
-    assertThat(results.get(0)).isCompletedExceptionally();
-    assertThatThrownBy(results.get(0)::join).hasCauseInstanceOf(LeaseTimeoutException.class);
+    assertThat(env.await(results.getFirst(), LIMIT)).isEqualTo("shipped 7");
   }
 }

@@ -51,23 +51,23 @@ final class TwoTransactionManagersTest {
   }
 
   static class Audit {
-    @Leased("audit")
+    @Leased(value = "audit", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional("other")
     public void write() {}
 
-    @Leased("audit")
+    @Leased(value = "audit", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional(
         transactionManager = "${audit.manager:other}",
         timeoutString = "${audit.timeout:5}")
     public void writeAsConfigured() {}
 
-    @Leased("audit")
+    @Leased(value = "audit", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional("joining")
     public Mono<String> writeJoined() {
       return Mono.just("saved");
     }
 
-    @Leased("audit")
+    @Leased(value = "audit", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional("separate")
     public Mono<String> writeSeparately() {
       return Mono.just("saved");

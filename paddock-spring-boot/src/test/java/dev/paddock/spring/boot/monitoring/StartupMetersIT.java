@@ -46,7 +46,7 @@ final class StartupMetersIT {
   }
 
   static class Job {
-    @Leased("report")
+    @Leased(value = "report", whenHeld = Leased.WhenHeld.SKIP)
     public void run() {}
   }
 

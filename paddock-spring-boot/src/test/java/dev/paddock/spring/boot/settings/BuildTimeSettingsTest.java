@@ -29,7 +29,7 @@ final class BuildTimeSettingsTest {
   private final DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
 
   static class Job {
-    @Leased("job")
+    @Leased(value = "job", whenHeld = Leased.WhenHeld.SKIP)
     public void run() {}
   }
 

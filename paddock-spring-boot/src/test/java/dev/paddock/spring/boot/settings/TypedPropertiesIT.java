@@ -66,7 +66,7 @@ final class TypedPropertiesIT {
   }
 
   static class Jobs {
-    @Leased(value = "billing", leaseTime = "300")
+    @Leased(value = "billing", leaseTime = "300", whenHeld = Leased.WhenHeld.SKIP)
     public void bill() {}
   }
 

@@ -11,7 +11,7 @@ import org.springframework.stereotype.Service;
 /** A job that only one instance runs at a time. */
 @Service
 class Reports {
-  @Leased("report")
+  @Leased(value = "report", whenHeld = Leased.WhenHeld.SKIP)
   public String write() {
     return CurrentLease.get().map(lease -> "leased").orElse("not leased");
   }

@@ -87,7 +87,7 @@ public final class FootprintApplication {
   }
 
   static class Job {
-    @Leased("footprint")
+    @Leased(value = "footprint", whenHeld = Leased.WhenHeld.SKIP)
     public void run() {}
   }
 
