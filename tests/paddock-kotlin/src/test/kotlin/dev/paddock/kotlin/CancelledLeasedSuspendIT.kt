@@ -42,6 +42,8 @@ import org.springframework.boot.SpringApplication
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration
 import org.springframework.cache.annotation.Cacheable
 import org.springframework.cache.annotation.EnableCaching
+import org.springframework.context.annotation.Import
+import org.springframework.core.task.TaskDecorator
 
 /**
  * Tests when a cancelled suspend function releases its lock, and which calls wait for the release.
@@ -50,6 +52,7 @@ import org.springframework.cache.annotation.EnableCaching
 class CancelledLeasedSuspendIT {
     @EnableAutoConfiguration
     @EnableCaching
+    @Import(NoThreadLocals::class)
     open class Orders {
         // The lease is long, so that its expiry cannot hide a stuck call. With SKIP, a call has
         // no wait time, and waits only for a cancelled call.
@@ -83,6 +86,10 @@ class CancelledLeasedSuspendIT {
 
         /** Like any function behind a proxy, this runs in a coroutine that is not its caller's child. */
         open suspend fun unlocked(work: suspend () -> Unit) = work()
+    }
+
+    class NoThreadLocals : TaskDecorator {
+        override fun decorate(task: Runnable) = task
     }
 
     enum class Work { NON_CANCELLABLE, FINALLY, BLOCKING, CHILD, PROXIED, SAME_LOCK, OTHER_LOCK }

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Assertions.assertEquals
 import org.junit.jupiter.api.Assertions.assertFalse
 import org.junit.jupiter.api.Assertions.assertNull
 import org.junit.jupiter.api.Test
+import org.junit.jupiter.api.assertThrows
 import org.springframework.aop.PointcutAdvisor
 import org.springframework.boot.SpringApplication
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration
@@ -47,6 +48,26 @@ class LeasedSuspendIT {
 
         @Leased("flow", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun suspendingFlow(): Flow<Int> = flowOf(3, 4)
+    }
+
+    @EnableAutoConfiguration
+    open class Unclear {
+        @Leased("bare")
+        open suspend fun bare() = Unit
+
+        @Leased("hourly", atLeastFor = "1h")
+        open suspend fun hourly() = Unit
+
+        @Leased("order")
+        open suspend fun order(id: Int) = Unit
+    }
+
+    @Test
+    fun continuation_isNoInput() = RedisServerProcess.start().use { server ->
+        val settings = arrayOf("--spring.data.redis.url=${server.uri()}", "--paddock.command-timeout=30s")
+        val refusal = assertThrows<IllegalStateException> { SpringApplication.run(Unclear::class.java, *settings).close() }
+        val refused = Regex("""Unclear\.(\w+)""").findAll(refusal.message!!).map { it.groupValues[1] }
+        assertEquals(listOf("bare"), refused.toList())
     }
 
     @Test
