@@ -19,7 +19,6 @@ import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.call.ClaimCall;
 import dev.paddock.internal.load.call.LoadStack;
 import dev.paddock.internal.load.fill.FillLease;
-import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;
@@ -125,8 +124,6 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
       } else {
         complete(loader.load(key, this), null);
       }
-    } catch (ThreadBoundLoader.NeedsCallerThreadException e) {
-      cancel();
     } catch (Error e) {
       complete(null, e);
       throw e;
