@@ -19,6 +19,7 @@ import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.call.ClaimCall;
 import dev.paddock.internal.load.call.LoadStack;
 import dev.paddock.internal.load.fill.FillLease;
+import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.List;
@@ -124,6 +125,8 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
       } else {
         complete(loader.load(key, this), null);
       }
+    } catch (ThreadBoundLoader.NeedsCallerThreadException e) {
+      cancel();
     } catch (Error e) {
       complete(null, e);
       throw e;

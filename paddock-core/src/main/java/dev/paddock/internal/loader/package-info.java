@@ -1,6 +1,6 @@
 /**
  * What Paddock's integrations and the engine tell each other about a loader. A loader implements
- * {@code ConditionalPut} or {@code WaitObserver} to get that behavior.
+ * {@code ConditionalPut}, {@code ThreadBoundLoader} or {@code WaitObserver} to get that behavior.
  */
 @NullMarked
 package dev.paddock.internal.loader;

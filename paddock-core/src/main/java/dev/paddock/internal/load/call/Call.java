@@ -17,6 +17,7 @@ import dev.paddock.internal.load.FlightCallers;
 import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.waiting.WaitHistory;
 import dev.paddock.internal.loader.ConditionalPut;
+import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.internal.protocol.AcquireReply;
 import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.internal.store.CacheEvents;
@@ -140,6 +141,11 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   /** Returns whether the loader's value is a write of the application, which must be stored. */
   public boolean isConditionalPut() {
     return loader instanceof ConditionalPut;
+  }
+
+  /** Returns whether the loader must not run on the executor, whatever the cache's options say. */
+  public boolean needsCallerThread() {
+    return loader instanceof ThreadBoundLoader<K, V> bound && bound.needsCallerThread();
   }
 
   public void setLoadsAlone(boolean loadsAlone) {

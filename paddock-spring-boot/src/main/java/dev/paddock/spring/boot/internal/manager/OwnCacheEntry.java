@@ -12,6 +12,7 @@ import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.ProtectedEntry;
 import dev.paddock.spring.boot.internal.load.SharedLoad;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
@@ -35,6 +36,7 @@ public final class OwnCacheEntry implements ProtectedEntry {
   private Function<
           Supplier<CompletableFuture<@Nullable Object>>, CompletableFuture<@Nullable Object>>
       asyncGetOrLoad;
+  private CallerScope scope = CallerScope.NONE;
 
   public OwnCacheEntry(
       Cache cache, dev.paddock.Cache<?, ?> engine, Object key, CacheErrorHandler errorHandler) {
@@ -55,6 +57,11 @@ public final class OwnCacheEntry implements ProtectedEntry {
     if (cache instanceof OwnCache own) {
       asyncGetOrLoad = own.prepareAsyncGet(key);
     }
+  }
+
+  /** Sets the scope in which a blocking method runs if it loads on another thread. */
+  public void useScope(CallerScope callerScope) {
+    scope = callerScope;
   }
 
   public boolean loadsOnOtherThread() {
@@ -104,7 +111,7 @@ public final class OwnCacheEntry implements ProtectedEntry {
       Claimant caller,
       AtomicReference<@Nullable RuntimeException> methodFailure) {
     try {
-      return cache.get(key, new LoaderWrappers.SpringBlockingLoader(method, caller));
+      return cache.get(key, new LoaderWrappers.SpringBlockingLoader(method, caller, scope));
     } catch (RuntimeException e) {
       RuntimeException thrown = methodFailure.get();
       if (thrown != null || e instanceof PaddockInterruptedException) {

@@ -36,6 +36,11 @@ final class PrefixedKeyFormat implements KeyFormat<Object> {
     return settings.computesPrefix() ? new PrefixedKey(settings.computedPrefix(), key) : key;
   }
 
+  /** Returns the prefix that {@link #bindPrefix} has bound a key to, if any. */
+  static @Nullable String prefixOf(Object boundKey) {
+    return boundKey instanceof PrefixedKey bound ? bound.prefix : null;
+  }
+
   @Nullable String currentPrefixTag() {
     return tagForPrefix(settings.computedPrefix());
   }

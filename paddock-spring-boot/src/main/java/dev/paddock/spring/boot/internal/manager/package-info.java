@@ -11,8 +11,8 @@
  *   <li>{@code SpringKeyFormat} and {@code PrefixedKeyFormat} format keys, and {@code
  *       MultiTypeCodec} encodes values. {@code CachedTypesProcessor} registers their types for
  *       native images.
- *   <li>{@code TransactionPolicy} decides what a transaction may store, and {@code
- *       ReactorContextInterceptor} carries the Reactor context.
+ *   <li>{@code TransactionPolicy} decides what a transaction may store, {@code PrefixGuard} keeps a
+ *       load with its tenant, and {@code ReactorContextInterceptor} carries the Reactor context.
  * </ul>
  */
 @NullMarked
