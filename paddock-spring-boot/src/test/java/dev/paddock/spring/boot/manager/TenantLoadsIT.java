@@ -12,6 +12,9 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.io.IOException;
+import java.util.concurrent.Callable;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -165,6 +168,33 @@ final class TenantLoadsIT {
         assertThat(as("north", () -> app.library.find(key, tenantAndThread())))
             .isEqualTo(carried ? "north elsewhere" : "north here");
       }
+    }
+  }
+
+  @Test
+  void directCall_withAFixedPrefix_getsItsTenant_andKeepsItsCheckedException() {
+    TaskDecorator decorator =
+        task -> {
+          String tenant = TENANT.get();
+          return () -> {
+            TENANT.set(tenant);
+            task.run();
+          };
+        };
+    try (Instance app = 
+        new Instance(
+            redis.port(),
+            context -> context.registerBean(TaskDecorator.class, () -> decorator),
+            LOAD_TIMEOUT)) {
+      assertThat(as("north", () -> app.cache("books").get(id, tenantAndThread()::get)))
+          .isEqualTo("north elsewhere");
+
+      IOException failure = new IOException("down");
+      Callable<String> failing =
+          () -> {
+            throw failure;
+          };
+      assertThatThrownBy(() -> app.cache("books").get(id + "x", failing)).hasCause(failure);
     }
   }
 

@@ -4,6 +4,13 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.internal.async.CallerContext;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import org.springframework.core.task.TaskDecorator;
 import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
@@ -17,7 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Loader wrappers that pass a description of their caller, a {@link Claimant}, to the engine. */
+/** Loader wrappers that pass on their caller's thread-locals, or its {@link Claimant}. */
 final class LoaderWrappers {
   private LoaderWrappers() {}
 
@@ -34,6 +41,34 @@ final class LoaderWrappers {
     }
     Caller.InterceptedCall call = Caller.InterceptedCall.CURRENT.get();
     return call == null ? CallerScope.NONE : call.scope();
+  }
+
+  /**
+   * Gives a loader this thread's thread-locals, in case it runs on the executor. The loader of a
+   * cached method needs no help, because it applies its own {@link CallerScope}.
+   */
+  static Callable<?> withThreadLocals(Callable<?> loader, @Nullable TaskDecorator decorator) {
+    if (decorator == null || loader instanceof SpringBlockingLoader) {
+      return loader;
+    }
+    Thread caller = Thread.currentThread();
+    CallerScope scope = CallerScope.capture(decorator, CallerContext::rethrow);
+    return () -> {
+      if (Thread.currentThread().equals(caller)) {
+        return loader.call();
+      }
+      FutureTask<?> load = new FutureTask<>(loader);
+      scope.resume(() -> {
+        load.run();
+        return true;
+      });
+      try {
+        return load.get();
+      } catch (ExecutionException e) {
+        Throwable failure = requireNonNull(e.getCause());
+        throw failure instanceof Exception thrown ? thrown : SharedLoad.toUnchecked(failure);
+      }
+    };
   }
 
   record SpringBlockingLoader(
