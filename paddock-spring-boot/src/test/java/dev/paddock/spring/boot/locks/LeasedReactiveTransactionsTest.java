@@ -10,9 +10,13 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
+import dev.paddock.spring.boot.internal.sharing.KeptLeases;
+import dev.paddock.spring.boot.internal.sharing.ReactiveTransactionLeases;
+import dev.paddock.spring.boot.internal.sharing.SharedLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -69,6 +73,27 @@ final class LeasedReactiveTransactionsTest {
 
   private Mono<Lease> book() {
     return accounts.book(Mono.empty());
+  }
+
+  @Test
+  void transaction_thatKeepsTooManyLocks_failsAFurtherCall_andReleasesItsLock() {
+    LeaseLock lock = application.getBean(LeaseLock.class);
+    var filler =
+        new SharedLease(lock, lock.tryAcquire("filler", LeaseOptions.defaults()).orElseThrow());
+    Mono<Lease> fillThenBook =
+        Mono.deferContextual(context -> {
+          KeptLeases kept =
+              ReactiveTransactionLeases.of(context).getOrRegister(context, Runnable::run);
+          for (int i = 0; i < 50_000; i++) {
+            kept.tryKeep(filler, Duration.ZERO);
+          }
+          var _ = filler.leave();
+          return book();
+        });
+
+    assertThatThrownBy(transaction.transactional(fillThenBook)::block)
+        .hasMessageContaining("smaller batches");
+    assertThat(isLocked.block()).isFalse();
   }
 
   @Test

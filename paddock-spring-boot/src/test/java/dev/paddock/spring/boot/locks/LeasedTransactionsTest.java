@@ -9,20 +9,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseTimeoutException;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
+import dev.paddock.spring.boot.internal.sharing.SharedLease;
+import dev.paddock.spring.boot.internal.sharing.TransactionLeases;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -62,14 +64,14 @@ final class LeasedTransactionsTest {
   record Committed(Runnable action) {}
 
   static class Accounts {
-    @Leased("plain")
+    @Leased(value = "plain", whenHeld = Leased.WhenHeld.SKIP)
     public void plain() {}
 
-    @Leased("nested")
+    @Leased(value = "nested", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional(propagation = Propagation.NESTED)
     public void nested() {}
 
-    @Leased("suspending")
+    @Leased(value = "suspending", whenHeld = Leased.WhenHeld.SKIP)
     @Transactional(propagation = Propagation.NOT_SUPPORTED)
     public void suspending() {}
 
@@ -95,7 +97,7 @@ final class LeasedTransactionsTest {
       return work;
     }
 
-    @Leased(value = "mail", atLeastFor = "1h")
+    @Leased(value = "mail", atLeastFor = "1h", whenHeld = Leased.WhenHeld.SKIP)
     public String mail() {
       return "sent";
     }
@@ -266,17 +268,25 @@ final class LeasedTransactionsTest {
   }
 
   @Test
-  @Tag("ci")
-  void transaction_keepsAtMost2000Locks_andWarnsOnceOfFurtherOnes(CapturedOutput output) {
+  void transaction_keeps50000Locks_andRefusesAFurtherOne() {
     inTransaction(() -> {
-      IntStream.range(0, 2_000).forEach(accounts::book);
-      assertThat(output).doesNotContain("smaller batches");
+      // One lease stands for most of the locks, because acquiring them all would take a minute.
+      Lease first = accounts.book(1);
+      SharedLease filler =
+          new SharedLease(lock, lock.tryAcquire("filler", LeaseOptions.defaults()).orElseThrow());
+      for (int i = 0; i < 49_998; i++) {
+        TransactionLeases.getOrRegister().tryKeep(filler, Duration.ZERO);
+      }
+      var _ = filler.leave();
+      accounts.book(2);
 
-      IntStream.range(2_000, 2_002).forEach(accounts::book);
-      assertThat(heldLocks()).hasSize(2_000);
+      assertThatThrownBy(() -> accounts.book(3))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContainingAll("account:3", "50000 locks", "smaller batches");
+      assertThat(accounts.book(1)).isSameAs(first);
+      assertThat(heldLocks()).containsExactlyInAnyOrder("account:1", "filler", "account:2");
     });
 
-    assertThat(output).containsOnlyOnce("smaller batches");
     assertThat(heldLocks()).isEmpty();
   }
 
