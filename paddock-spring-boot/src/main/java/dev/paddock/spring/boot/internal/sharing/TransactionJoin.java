@@ -49,6 +49,12 @@ public final class TransactionJoin {
         && !isInTestTransaction();
   }
 
+  /** Returns whether the method sets this thread's transaction aside, with its JPA session. */
+  boolean suspendsThreadsTransaction() {
+    return TransactionSynchronizationManager.isActualTransactionActive()
+        && !declaration.get().propagationJoins();
+  }
+
   /** Ignores which manager the method names, because keeping the lock is the safe side. */
   public boolean joinsReactiveTransaction() {
     return declaration.get().propagationJoins();
