@@ -121,6 +121,16 @@ public interface Deleter {
 
   CompletionStage<?> deleteAll(byte[] pattern, ClearGuard guard);
 
+  /** Does the work of {@link #revokeAll} and then {@link #deleteAll}, in fewer round trips. */
+  interface Pipeline {
+    CompletionStage<?> clear(byte[] pattern, Predicate<byte[]> isKept, ClearGuard guard);
+  }
+
+  /** Returns null if a clear has to await the reply to each of its commands. */
+  default @Nullable Pipeline pipeline() {
+    return null;
+  }
+
   /** Returns the pattern of the cache that a range is in, or null if the key prefix is unknown. */
   @Nullable CachePattern cachePatternOf(KeyRange range);
 }

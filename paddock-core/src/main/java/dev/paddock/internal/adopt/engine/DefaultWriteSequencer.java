@@ -463,6 +463,12 @@ final class DefaultWriteSequencer implements WriteSequencer {
 
   private CompletableFuture<?> sendClear(PendingClear clear, Deleter deleter) {
     Deleter.ClearGuard guard = newClearGuard(clear);
+    Deleter.Pipeline pipeline = deleter.pipeline();
+    if (pipeline != null) {
+      return loadRevoker
+          .revokeAll(clear, deleter, (pattern, isKept) -> pipeline.clear(pattern, isKept, guard))
+          .whenComplete((ignored, failure) -> guard.endBatch());
+    }
     return loadRevoker
         .revokeAll(clear, deleter)
         .thenCompose(ignored ->

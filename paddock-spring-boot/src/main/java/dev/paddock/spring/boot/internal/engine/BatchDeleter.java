@@ -36,7 +36,7 @@ import reactor.core.publisher.Mono;
  *     value.
  */
 public record BatchDeleter(ClearGuard guard, boolean deletesReceipts) {
-  private static final int BATCH_SIZE = 1_000;
+  static final int BATCH_SIZE = 1_000;
   private static final byte[] CHANGE_LOG_KEY = ChangeLog.REDIS_KEY.getBytes(UTF_8);
 
   /** Deletes matching keys, and returns their number. */
@@ -114,7 +114,7 @@ public record BatchDeleter(ClearGuard guard, boolean deletesReceipts) {
    * Omits the key of the outbox's change log, because clearing a cache with no prefix matches that
    * key too. If the log were deleted, every value about to be stored would count as outdated.
    */
-  private static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
+  static List<byte[]> withoutChangeLogKey(List<byte[]> keys) {
     return keys.stream().filter(key -> !Arrays.equals(key, CHANGE_LOG_KEY)).toList();
   }
 
