@@ -157,25 +157,23 @@ final class BackgroundClearIT {
 
   @Test
   void clear_keysIsDenied_scansAndStopsARunningLoad() {
-    assertClearScansAndStopsLoad(
-        clear -> {
-          redis.console().command("ACL", "SETUSER", "default", "-keys");
-          clear.run();
-        });
+    assertClearScansAndStopsLoad(clear -> {
+      redis.console().command("ACL", "SETUSER", "default", "-keys");
+      clear.run();
+    });
   }
 
   @Test
   void clear_listingsTimeOut_isRepeatedWithoutKeysAndStopsARunningLoad() {
-    assertClearScansAndStopsLoad(
-        clear -> {
-          redis.pause();
-          try {
-            clear.run();
-            eventually(() -> sent.contains("UNLINK")); // The check before a repetition.
-          } finally {
-            redis.resume();
-          }
-        });
+    assertClearScansAndStopsLoad(clear -> {
+      redis.pause();
+      try {
+        clear.run();
+        eventually(() -> sent.contains("UNLINK")); // The check before a repetition.
+      } finally {
+        redis.resume();
+      }
+    });
   }
 
   private void assertClearScansAndStopsLoad(Consumer<Runnable> clearDuringFault) {

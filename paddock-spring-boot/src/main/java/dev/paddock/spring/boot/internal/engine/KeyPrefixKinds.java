@@ -79,7 +79,8 @@ public final class KeyPrefixKinds {
     if (!configuration.usePrefix()) {
       return Kind.NONE;
     }
-    boolean isSprings = configuration.getKeyPrefix().getClass().getNestHost() == CacheKeyPrefix.class;
+    boolean isSprings =
+        configuration.getKeyPrefix().getClass().getNestHost() == CacheKeyPrefix.class;
     return isSprings ? Kind.SPRING : Kind.CUSTOM;
   }
 }

@@ -45,7 +45,8 @@ final class LettuceTapIT {
   void delete_onACluster_firstToAShardRedirectedOrAfterAReconnect() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start()) {
       var nodes =
-          new RedisClusterConfiguration(List.of("127.0.0.1:" + cluster.masters().getFirst().port()));
+          new RedisClusterConfiguration(
+              List.of("127.0.0.1:" + cluster.masters().getFirst().port()));
       withFactories(
           nodes,
           LettuceClientConfiguration.defaultConfiguration(),
@@ -68,7 +69,8 @@ final class LettuceTapIT {
   void delete_withSentinelAndReplicaReads_firstToThePrimaryOrAfterAReconnect() {
     try (SentinelGroup group = SentinelGroup.start(Duration.ofMinutes(1))) {
       withFactories(
-          new RedisSentinelConfiguration(SentinelGroup.NAME, Set.of(group.addresses().split(","))),
+          new RedisSentinelConfiguration(
+              SentinelGroup.NAME, Set.of(group.addresses().split(",", -1))),
           LettuceClientConfiguration.builder().readFrom(ReadFrom.REPLICA_PREFERRED).build(),
           factory -> {
             assertReportedOnce(factory, "a");
