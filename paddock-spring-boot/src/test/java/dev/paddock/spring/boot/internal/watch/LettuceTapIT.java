@@ -38,8 +38,12 @@ final class LettuceTapIT {
   private record Report(String key, Thread thread) {}
 
   private final List<Report> reports = new CopyOnWriteArrayList<>();
-  private final BiConsumer<WatchedCommand, List<String>> listener =
-      (_, keys) -> keys.forEach(key -> reports.add(new Report(key, Thread.currentThread())));
+  private final BiConsumer<WatchedCommand, List<String>> listener = this::onCommand;
+
+  private void onCommand(WatchedCommand command, List<String> keys) {
+    assertThat(command).isEqualTo(WatchedCommand.DEL);
+    keys.forEach(key -> reports.add(new Report(key, Thread.currentThread())));
+  }
 
   @Test
   void delete_onACluster_firstToAShardRedirectedOrAfterAReconnect() {
