@@ -18,14 +18,20 @@ final class ApplicationPool extends NodePool {
   static final String SERVER_DESCRIPTION = "the application's RedisClient";
 
   private final Pool<Connection> pool;
+  private final boolean separate;
   private final int commandTimeoutMillis;
   private final AtomicInteger activeReads = new AtomicInteger();
   private volatile int applicationTimeoutMillis;
   private volatile boolean lastReadSucceeded = true;
 
-  ApplicationPool(StoreContext context, Pool<Connection> pool) {
+  /**
+   * Creates a view of the pool, or with {@code separate}, a second pool with the same settings for
+   * its connections. Locks need that, because a locked job may keep the application's pool empty.
+   */
+  ApplicationPool(StoreContext context, Pool<Connection> pool, boolean separate) {
     super(context);
-    this.pool = pool;
+    this.separate = separate;
+    this.pool = separate ? new Pool<>(poolConfig(context), pool.getFactory()) : pool;
     this.commandTimeoutMillis = context.commandTimeoutMillis();
     this.applicationTimeoutMillis = commandTimeoutMillis;
   }
@@ -67,7 +73,7 @@ final class ApplicationPool extends NodePool {
 
   @Override
   void giveBack(Connection connection) {
-    if (!connection.isBroken()) {
+    if (!separate && !connection.isBroken()) {
       connection.setSoTimeout(applicationTimeoutMillis);
     }
     super.giveBack(connection);
@@ -88,6 +94,13 @@ final class ApplicationPool extends NodePool {
     } finally {
       lastReadSucceeded = !connection.isBroken();
       activeReads.decrementAndGet();
+    }
+  }
+
+  @Override
+  void close() {
+    if (separate) {
+      pool.close();
     }
   }
 

@@ -113,8 +113,8 @@ public final class JedisRedis {
   }
 
   /**
-   * Borrows connections from the application's client, which Paddock never closes. For pub/sub,
-   * Paddock opens one more connection with the same settings.
+   * Borrows connections from the application's client, which Paddock never closes. With the same
+   * settings, Paddock opens one more connection for pub/sub, and up to four for locks.
    *
    * @param client the client; a borrowed connection uses Paddock's command timeout
    */

@@ -124,17 +124,19 @@ public final class JedisStore implements StoreFactory {
         open(
             environment,
             options,
+            true,
             (transport, env, rest) -> RedisLeaseStore.open(transport, env, rest, 0));
   }
 
   @Override
   public FillStore open(Environment environment, StoreOptions options) {
-    return open(environment, options, RedisFillStore::open);
+    return open(environment, options, false, RedisFillStore::open);
   }
 
-  private <S> S open(Environment environment, StoreOptions options, StoreOpener<S> opener) {
+  private <S> S open(
+      Environment environment, StoreOptions options, boolean forLocks, StoreOpener<S> opener) {
     long start = environment.nanoTime();
-    JedisTransport transport = openTransport(environment, options);
+    JedisTransport transport = openTransport(environment, options, forLocks);
     return opener.openOrCloseTransport(
         transport,
         toString(),
@@ -143,7 +145,7 @@ public final class JedisStore implements StoreFactory {
   }
 
   /** Connects, and checks that the server is suitable for Paddock. Blocks. */
-  JedisTransport openTransport(Environment environment, StoreOptions options) {
+  JedisTransport openTransport(Environment environment, StoreOptions options, boolean forLocks) {
     if (Thread.currentThread().isInterrupted()) {
       throw new PaddockInterruptedException("interrupted while opening the store", null);
     }
@@ -168,7 +170,7 @@ public final class JedisStore implements StoreFactory {
         if (authManager != null) {
           authManager.start();
         }
-        Routes routes = connectRoutes(context, errors);
+        Routes routes = connectRoutes(context, errors, forLocks);
         if (!attempt.complete(routes)) {
           routes.close();
         }
@@ -209,7 +211,7 @@ public final class JedisStore implements StoreFactory {
     workers.close();
   }
 
-  private Routes connectRoutes(StoreContext context, ConnectErrors errors) {
+  private Routes connectRoutes(StoreContext context, ConnectErrors errors, boolean forLocks) {
     if (applicationPool != null) {
       try (Connection probe = applicationPool.getResource()) {
         if (checkServer(probe, errors).isCluster()) {
@@ -217,7 +219,7 @@ public final class JedisStore implements StoreFactory {
               "use JedisRedis.connectCluster, with some of the nodes and the settings of the client");
         }
       }
-      return new StandaloneRoutes(context, new ApplicationPool(context, applicationPool));
+      return new StandaloneRoutes(context, new ApplicationPool(context, applicationPool, forLocks));
     }
     RedisTarget to = requireNonNull(target);
     if (to.primaryName() != null) {

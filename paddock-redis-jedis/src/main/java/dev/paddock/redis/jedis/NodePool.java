@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Connection;
+import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisCredentials;
 import redis.clients.jedis.exceptions.JedisException;
@@ -27,6 +28,14 @@ abstract class NodePool {
             context.environment(),
             context.options().commandTimeout().toNanos(),
             pendingCommands::get);
+  }
+
+  static ConnectionPoolConfig poolConfig(StoreContext context) {
+    ConnectionPoolConfig config = new ConnectionPoolConfig();
+    config.setMaxTotal(context.maxConnectionsPerServer());
+    config.setMaxIdle(context.maxConnectionsPerServer());
+    config.setJmxEnabled(false);
+    return config;
   }
 
   abstract HostAndPort address();

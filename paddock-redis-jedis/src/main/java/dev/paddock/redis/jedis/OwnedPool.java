@@ -13,7 +13,6 @@ import org.apache.commons.pool2.BasePooledObjectFactory;
 import org.apache.commons.pool2.PooledObject;
 import org.apache.commons.pool2.impl.DefaultPooledObject;
 import redis.clients.jedis.Connection;
-import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisClientConfig;
 import redis.clients.jedis.RedisCredentials;
@@ -38,11 +37,7 @@ final class OwnedPool extends NodePool {
     this.address = address;
     this.config = context.withTimeouts(config);
     this.newConnectionCheck = newConnectionCheck;
-    ConnectionPoolConfig poolConfig = new ConnectionPoolConfig();
-    poolConfig.setMaxTotal(context.maxConnectionsPerServer());
-    poolConfig.setMaxIdle(context.maxConnectionsPerServer());
-    poolConfig.setJmxEnabled(false);
-    this.pool = new Pool<>(poolConfig, new Factory());
+    this.pool = new Pool<>(poolConfig(context), new Factory());
   }
 
   @Override

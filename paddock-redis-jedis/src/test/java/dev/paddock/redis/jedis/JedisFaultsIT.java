@@ -31,7 +31,7 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 final class JedisFaultsIT extends TransportFaultsSuite<JedisTransport> {
   @Override
   protected JedisTransport open(StoreOptions options) {
-    return JedisRedis.connect(proxy.uri()).openTransport(environment, options);
+    return JedisRedis.connect(proxy.uri()).openTransport(environment, options, false);
   }
 
   @Override

@@ -161,6 +161,24 @@ final class JedisOpenIT {
   }
 
   @Test
+  void applicationSuppliedJedisClient_withNoFreeConnection_renewsALock_andLeavesNoConnection() {
+    try (RedisClient client = RedisClient.create("127.0.0.1", server.port())) {
+      try (LeaseLock lock =
+              LeaseLock.newBuilder()
+                  .commandTimeout(Duration.ofSeconds(10))
+                  .store(JedisRedis.using(client).leases())
+                  .build();
+          var lease = lock.tryAcquire("fan-out", LeaseOptions.defaults()).orElseThrow()) {
+        client.getPool().setMaxTotal(0);
+        client.getPool().clear();
+
+        assertThat(lease.extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+      }
+      await().until(() -> !server.console().text("CLIENT", "LIST").contains("cmd=eval"));
+    }
+  }
+
+  @Test
   void applicationSuppliedJedisClient_lendsNoConnectionToASubscription() {
     try (RedisClient client = RedisClient.create("127.0.0.1", server.port());
         LeaseLock holder =

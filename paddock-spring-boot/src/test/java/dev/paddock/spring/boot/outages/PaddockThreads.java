@@ -41,11 +41,18 @@ final class PaddockThreads {
 
   /** Waits until every thread of this many shared pools is running a command. */
   void awaitBusySharedPools(long pools) {
+    awaitBusy("paddock-redis-\\d+", pools * SHARED_POOL_SIZE);
+  }
+
+  /** Waits until every shared thread for renewals on Jedis is running a command. */
+  void awaitBusyRenewalPool() {
+    awaitBusy("paddock-renewal-\\d+", 4);
+  }
+
+  private void awaitBusy(String pattern, long count) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() ->
-            named("paddock-redis-\\d+").stream().filter(each -> !isIdle(each)).count()
-                >= pools * SHARED_POOL_SIZE);
+        .until(() -> named(pattern).stream().filter(each -> !isIdle(each)).count() >= count);
   }
 
   /** Waits until the Cluster's topology has been read, which the first reply sets off. */

@@ -49,7 +49,7 @@ final class SilentPrimaryIT {
     try (Instance app = start(ClusterClient.BORROWED_LETTUCE)) {
       Lease lease = acquire(app);
 
-      failOver(lease);
+      failOver(lease, () -> threads.awaitBusySharedPools(1));
       assertThat(portThatTheApplicationUses(app)).isEqualTo(primary.port());
 
       primary.resume();
@@ -69,7 +69,7 @@ final class SilentPrimaryIT {
     try (Instance app = start(ClusterClient.JEDIS)) {
       Lease lease = acquire(app);
 
-      failOver(lease);
+      failOver(lease, threads::awaitBusyRenewalPool);
 
       assertThat(lease.release()).isEqualTo(LeaseOutcome.RELEASED);
       primary.resume();
@@ -97,12 +97,12 @@ final class SilentPrimaryIT {
   }
 
   /** Replaces the primary once its commands hold every thread, and waits for a renewal. */
-  private void failOver(Lease lease) {
+  private void failOver(Lease lease, Runnable awaitBusyThreads) {
     primary.pause();
     for (int i = 0; i < 40; i++) {
       var _ = lease.extendAsync();
     }
-    threads.awaitBusySharedPools(1);
+    awaitBusyThreads.run();
     takeOver(replica);
     eventually(() -> lease.extend() == ExtensionOutcome.EXTENDED);
   }

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.spring.boot.internal.dispatch.Disconnects;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
+import dev.paddock.spring.boot.internal.dispatch.Disconnects;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;

@@ -158,6 +158,11 @@ public final class ShardWorkers {
       shard.unansweredSinceNanos.set(null);
     }
     // Read the topology in good times, because in an outage Jedis may ask the dead node for it.
+    refreshTopologyIfDue();
+  }
+
+  /** Reads the topology in the background, unless that was done in the last minute. */
+  public void refreshTopologyIfDue() {
     refreshIfOlderThan(USUAL_REFRESH_NANOS);
   }
 

@@ -11,6 +11,7 @@
  *       learns of a failover from a {@code ShardFinder}.
  *   <li>{@code StaleCommands} keeps the retries of lock commands from prolonging an outage.
  *   <li>{@code ReplyDeadlines} times out the commands whose reply is lost.
+ *   <li>{@code Disconnects} tells whether a client may have sent a command twice.
  * </ul>
  */
 @NullMarked

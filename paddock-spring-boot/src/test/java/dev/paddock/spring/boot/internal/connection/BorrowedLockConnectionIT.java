@@ -86,13 +86,9 @@ final class BorrowedLockConnectionIT {
     }
   }
 
-  /**
-   * Paddock retries a failed renewal quickly only if its outcome is unknown, meaning that Redis may
-   * have executed it.
-   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void poolOfDeadJedisConnections_failsOneRenewal_withAnUnknownOutcome(boolean cluster)
+  void poolOfDeadJedisConnections_failsNoRenewal_andOneOtherCommand(boolean cluster)
       throws Exception {
     List<Boolean> unknown = new CopyOnWriteArrayList<>();
     try (RedisServerProcess server =
@@ -114,11 +110,15 @@ final class BorrowedLockConnectionIT {
         GenericObjectPool<?> pool = fillPool(factory);
         server.console().command("SCRIPT", "FLUSH");
         assertThat(lease.extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+        assertThat(lock.inspect("job")).succeedsWithin(LIMIT);
         assertThat(pool.getNumIdle()).as("after an error reply").isEqualTo(POOL_SIZE);
 
         server.console().command("CLIENT", "KILL", "TYPE", "normal");
 
-        assertThat(Stream.generate(lease::extend).limit(2)).endsWith(ExtensionOutcome.EXTENDED);
+        assertThat(lease.extend()).isEqualTo(ExtensionOutcome.EXTENDED);
+        assertThat(unknown).isEmpty();
+        assertThat(lock.inspect("job").exceptionallyCompose(first -> lock.inspect("job")))
+            .succeedsWithin(LIMIT);
         // Jedis 8 replaces a dead connection at once, so its Cluster client's own retry succeeds.
         assertThat(unknown).isEqualTo(cluster && IS_JEDIS_8 ? List.of() : List.of(true));
       } finally {

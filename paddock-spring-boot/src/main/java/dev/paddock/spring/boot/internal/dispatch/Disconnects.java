@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.dispatch;
 
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +12,7 @@ import org.springframework.data.redis.connection.RedisConnection;
  * Counts the broken connections of a client that resends unanswered commands. A command may have
  * run twice if the count changed meanwhile.
  */
-interface Disconnects {
+public interface Disconnects {
   long count();
 
   /** Sends a blocking command. Override this to count connections that break while it runs. */
