@@ -62,7 +62,8 @@ public final class TickClaim {
    * record, releases that lease and returns empty. The future never fails: if the store does, the
    * job runs, because the other instances may have skipped it.
    *
-   * <p>A claim that has succeeded succeeds again, so that retry advice can repeat a failed job.
+   * <p>A claim that has succeeded succeeds again, so that retry advice can repeat a failed job. As
+   * in {@link DirectLeaseOps}, the future completes on a store's I/O thread.
    */
   public CompletableFuture<Optional<Lease>> claim(Lease jobLease) {
     // A mocked lock has no store in which to keep a record.
@@ -74,10 +75,10 @@ public final class TickClaim {
         .handle((record, error) -> {
           if (error != null) {
             state = State.RECORD_FAILED;
-            LOGGER.log(
-                System.Logger.Level.WARNING,
-                "A late instance may repeat " + name + ": cannot record its run",
-                error);
+            // A slow log must not stop the renewals on this thread.
+            String warning = "A late instance may repeat " + name + ": cannot record its run";
+            held.completionExecutor()
+                .execute(() -> LOGGER.log(System.Logger.Level.WARNING, warning, error));
           } else if (record.isPresent()) {
             state = State.RECORDED;
             ((HeldLease) record.get()).releaseUnreported();
@@ -100,9 +101,7 @@ public final class TickClaim {
 
   private static CompletableFuture<Optional<Lease>> skip(String name, HeldLease jobLease) {
     LOGGER.log(System.Logger.Level.DEBUG, "skipped: {0} has already run", name);
-    return jobLease
-        .releaseUnused()
-        .handleAsync((outcome, error) -> Optional.empty(), jobLease.completionExecutor());
+    return jobLease.releaseUnused().handle((outcome, error) -> Optional.empty());
   }
 
   /**
