@@ -8,8 +8,9 @@ import dev.paddock.StoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's refusal for a missing permission, which is not retried for a caller that waits for a
- * lock. A refused login does not count, because the credentials may be rotating.
+ * A store's refusal for a missing permission or a disabled command, which is not retried for a
+ * caller that waits for a lock. A refused login does not count, because the credentials may be
+ * rotating.
  */
 public final class PermissionDeniedException extends StoreException {
   private static final long serialVersionUID = 1;

@@ -77,7 +77,8 @@ public record ServerCheck(@Nullable ServerVersion version, boolean isCluster) {
       }
     }
     if (RedisError.of(reply) == RedisError.UNKNOWN_COMMAND) {
-      throw errors.unsuitableServer(" does not support EVAL: enable Lua scripting");
+      throw new PermissionDeniedException(
+          errors.unsuitableServer(" does not support EVAL: enable Lua scripting"));
     }
     if (reply.startsWith("TIME ")) {
       throw new PermissionDeniedException(

@@ -423,7 +423,7 @@ final class RedlockAcquire {
           (vote != null && vote.status() == VoteStatus.AMNESIA)
               || (commit != null && commit.status() == CommitStatus.AMNESIA);
       forgetful += amnesia ? 1 : 0;
-      denied += StoreErrors.isAclRefusal(failure) ? 1 : 0;
+      denied += StoreErrors.isForbidden(failure) ? 1 : 0;
       each.add(
           server
               + ": "

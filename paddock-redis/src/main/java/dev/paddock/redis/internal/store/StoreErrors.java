@@ -24,10 +24,11 @@ final class StoreErrors {
         : RedisError.OTHER;
   }
 
-  /** Returns whether a failure was caused by a reply that reports a missing ACL permission. */
-  static boolean isAclRefusal(@Nullable Throwable failure) {
+  /** Returns whether Redis has refused a command because of its ACL, or has no scripts. */
+  static boolean isForbidden(@Nullable Throwable failure) {
     return failure != null
-        && Causes.of(failure).stream().anyMatch(each -> classify(each).isDenial());
+        && Causes.of(failure).stream()
+            .anyMatch(each -> classify(each).isDenial() || RedisError.isEvalRefused(each));
   }
 
   static StoreException of(String operation, Object key, Throwable error) {
