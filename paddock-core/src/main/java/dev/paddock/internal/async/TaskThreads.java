@@ -83,7 +83,9 @@ public final class TaskThreads implements Executor {
     return true;
   }
 
-  /** Runs one task. It passes the queue on first, since the task may block, and again at the end. */
+  /**
+   * Runs one task. It passes the queue on first, since the task may block, and again at the end.
+   */
   private void runOnPlatformThread() {
     try {
       Runnable task = waiting.poll();

@@ -7,16 +7,16 @@ package dev.paddock.spring.boot.manager;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.TENANT;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
-import java.util.concurrent.Callable;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -181,7 +181,7 @@ final class TenantLoadsIT {
             task.run();
           };
         };
-    try (Instance app = 
+    try (Instance app =
         new Instance(
             redis.port(),
             context -> context.registerBean(TaskDecorator.class, () -> decorator),

@@ -6,23 +6,23 @@ package dev.paddock.spring.boot.internal.manager;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.async.CallerContext;
-import dev.paddock.spring.boot.internal.load.SharedLoad;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import org.springframework.core.task.TaskDecorator;
 import dev.paddock.AsyncLoader;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.spring.boot.internal.context.CallerScope;
 import dev.paddock.spring.boot.internal.load.Caller;
+import dev.paddock.spring.boot.internal.load.SharedLoad;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.task.TaskDecorator;
 
 /** Loader wrappers that pass on their caller's thread-locals, or its {@link Claimant}. */
 final class LoaderWrappers {
