@@ -50,7 +50,7 @@ final class BusyExecutorTest {
                 method.getName().equals("executor") ? stalled : method.invoke(time, args));
     return LeaseLock.newBuilder()
         .environment((Environment) environment)
-        .store((env, unused) -> store)
+        .store((_, _) -> store)
         .build();
   }
 
@@ -79,7 +79,11 @@ final class BusyExecutorTest {
     assertEnds(() -> {
       Lock registered = new PaddockLockRegistry(lock, "jobs").obtain("import");
       registered.lock();
-      registered.unlock();
+      try {
+        assertThat(lock.tryAcquire("jobs:import", OPTIONS)).isEmpty();
+      } finally {
+        registered.unlock();
+      }
     });
   }
 
