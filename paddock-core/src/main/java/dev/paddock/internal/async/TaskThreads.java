@@ -79,8 +79,14 @@ public final class TaskThreads implements Executor {
     if (!starved || waiting.isEmpty() || !platformPermits.tryAcquire()) {
       return false;
     }
-    platformThreads.newThread(this::runOnPlatformThread).start();
-    return true;
+    try {
+      platformThreads.newThread(this::runOnPlatformThread).start();
+      return true;
+    } catch (OutOfMemoryError _) {
+      // The process may have no more threads. The tasks stay queued for the next check.
+      platformPermits.release();
+      return false;
+    }
   }
 
   /**

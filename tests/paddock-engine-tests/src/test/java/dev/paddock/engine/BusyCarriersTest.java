@@ -29,12 +29,16 @@ final class BusyCarriersTest {
 
   private static final class Threads implements ThreadFactory {
     final Queue<Runnable> started = new ArrayDeque<>();
+    boolean exhausted;
 
     @Override
     public Thread newThread(Runnable body) {
       return new Thread() {
         @Override
         public void start() {
+          if (exhausted) {
+            throw new OutOfMemoryError("unable to create native thread");
+          }
           started.add(body);
         }
       };
@@ -118,6 +122,21 @@ final class BusyCarriersTest {
 
     platform.runAll();
     assertThat(ran).hasSize(1_000).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void limitOnThreads_losesNoTask() {
+    starve();
+    submit(1);
+    platform.exhausted = true;
+    submit(IntStream.range(2, 300).toArray());
+    platform.runAll();
+    assertThat(ran).containsExactly(1);
+
+    platform.exhausted = false;
+    clock.advance(Duration.ofMillis(50));
+    platform.runAll();
+    assertThat(ran).hasSize(299).doesNotHaveDuplicates();
   }
 
   @Test
