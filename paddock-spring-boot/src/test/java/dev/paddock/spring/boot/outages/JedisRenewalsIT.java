@@ -17,6 +17,8 @@ import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
+import dev.paddock.testkit.internal.CloudRedisProxy;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -83,6 +85,34 @@ final class JedisRenewalsIT {
       server.console().command("CONFIG", "SET", "maxclients", "1");
 
       assertRenews(lease);
+    }
+  }
+
+  @Test
+  void connectionsThatDieInSilence_areReplaced_despiteALongTimeoutOfTheApplication()
+      throws IOException {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        CloudRedisProxy proxy = new CloudRedisProxy(server.port());
+        Instance app =
+            new Instance(
+                proxy.port(),
+                JEDIS,
+                "paddock.command-timeout=1s",
+                "spring.data.redis.timeout=1h")) {
+      LeaseLock lock = app.context.getBean(LeaseLock.class);
+      List<Lease> leases =
+          Stream.of("a", "b", "c", "d")
+              .map(name -> lock.tryAcquire(name, HOUR).orElseThrow())
+              .toList();
+      // The pause makes the renewals overlap, so that each thread opens a connection.
+      server.console().command("CLIENT", "PAUSE", "500", "WRITE");
+      leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
+
+      proxy.blackHoleConnections();
+      leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
+
+      eventually(() -> leases.getFirst().extend() == ExtensionOutcome.EXTENDED);
+      proxy.closeConnections();
     }
   }
 

@@ -73,7 +73,7 @@ final class JedisRenewals {
   private final Map<ByteBuffer, CompletableFuture<?>> pendingByKey = new ConcurrentHashMap<>();
 
   /** Takes a Jedis factory, or its refresh scope's proxy. Opens no connection. */
-  JedisRenewals(RedisConnectionFactory factory) {
+  JedisRenewals(RedisConnectionFactory factory, Duration commandTimeout) {
     this.factory = factory;
     JedisSlots slots = new JedisSlots();
     this.shardWorkers =
@@ -86,7 +86,7 @@ final class JedisRenewals {
     config.setTimeBetweenEvictionRuns(IDLE_TIMEOUT);
     config.setNumTestsPerEvictionRun(-1);
     config.setJmxEnabled(false);
-    this.connections = new GenericKeyedObjectPool<>(new Opener(), config);
+    this.connections = new GenericKeyedObjectPool<>(new Opener(commandTimeout), config);
   }
 
   private JedisConnectionFactory currentFactory() {
@@ -232,10 +232,22 @@ final class JedisRenewals {
   }
 
   private static final class Opener extends BaseKeyedPooledObjectFactory<Server, Connection> {
+    private final int timeoutMillis;
+
+    Opener(Duration commandTimeout) {
+      this.timeoutMillis = Math.clamp(commandTimeout.toMillis(), 1, Integer.MAX_VALUE);
+    }
+
     @Override
     public Connection create(Server server) {
       Jedis jedis = JedisPools.openUnpooled(server.pool());
       try {
+        // Under a long timeout of the application's, dead connections would hold every thread
+        // until the locks have expired.
+        int inherited = jedis.getConnection().getSoTimeout();
+        if (inherited == 0 || inherited > timeoutMillis) {
+          jedis.getConnection().setSoTimeout(timeoutMillis);
+        }
         if (server.database() != null && server.database() != jedis.getDB()) {
           jedis.select(server.database());
         }
