@@ -16,10 +16,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.ClassPathBeanDefinitionScanner;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.OverridingClassLoader;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
@@ -100,6 +102,36 @@ final class UnclearMethodsTest {
   void keyedMethod_besideAnUnlockedJob_isRefused(Class<?> job) {
     assertThatThrownBy(() -> start(InThisPackage.class, Orders.class, job))
         .hasMessageContainingAll("Orders.ship()", "Sweep", "runs on every instance");
+  }
+
+  static class Absent {}
+
+  static class Exporter {
+    public void export(Absent format) {}
+  }
+
+  @Test
+  void keyedMethod_besideALazyBeanThatNamesAnAbsentClass_starts() throws ClassNotFoundException {
+    ClassLoader loader =
+        new OverridingClassLoader(getClass().getClassLoader()) {
+          @Override
+          protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (name.equals(Absent.class.getName())) {
+              throw new ClassNotFoundException(name);
+            }
+            return super.loadClass(name, resolve);
+          }
+        };
+    RootBeanDefinition exporter = new RootBeanDefinition();
+    exporter.setTargetType(loader.loadClass(Exporter.class.getName()));
+    exporter.setLazyInit(true);
+    try (var application = new AnnotationConfigApplicationContext()) {
+      application.registerBean(LeaseLock.class, LeasedApplication::newLock);
+      application.registerBeanDefinition("exporter", exporter);
+      application.register(Orders.class, PaddockProperties.class, LeasedConfiguration.class);
+
+      assertThatNoException().isThrownBy(application::refresh);
+    }
   }
 
   @Test
