@@ -179,6 +179,18 @@ final class RememberedHolderIT {
   }
 
   @Test
+  void renewal_thatArrivesDuringTheMinimumHold_leavesItsEndAlone() {
+    await(store.expireAfter("job", HOLDER, 2 * MINUTE));
+
+    assertThat(renew()).isFalse();
+    assertThat(await(store.extend("job", HOLDER, token, LEASE)).extended()).isFalse();
+
+    assertHeld(HOLDER, 2 * MINUTE);
+    assertThat((Long) server.console().command("PTTL", KEY)).isLessThanOrEqualTo(2 * MINUTE);
+    assertThat(await(store.expireAfter("job", HOLDER, 3 * MINUTE))).isTrue();
+  }
+
+  @Test
   void leaseWithoutATtl_getsOneAndStaysHeld() {
     server.console().command("DEL", KEY);
     server.console().command("HSET", KEY, "o", HOLDER, "k", RETAINED, "c", COUNTDOWN);

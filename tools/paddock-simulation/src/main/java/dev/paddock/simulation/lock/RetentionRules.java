@@ -41,6 +41,9 @@ final class RetentionRules {
     JobRules.@Nullable Job rememberedJob;
     boolean hadCountdown;
 
+    /** Whether only a minimum hold keeps the lease, which can then no longer be renewed. */
+    boolean finished;
+
     Holder(String owner, long endMillis) {
       this.owner = owner;
       this.endMillis = endMillis;
@@ -135,7 +138,7 @@ final class RetentionRules {
         }
       }
       case "LEASE_EXTEND LOST" -> {
-        if (last != null && last.owner.equals(owner)) {
+        if (last != null && last.owner.equals(owner) && !last.finished) {
           checkForgotten(last, nowMillis);
           holder = null;
         }
@@ -144,6 +147,7 @@ final class RetentionRules {
         if (last != null) {
           last.endMillis = nowMillis + millisOf(request);
           last.rememberedJob = null;
+          last.finished = true;
         }
       }
       case "LEASE_RELEASE RELEASED" -> holder = null;

@@ -12,13 +12,10 @@ import dev.paddock.spring.boot.internal.SpringInternals.FieldReference;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.dispatch.ShardWorkers;
 import java.net.SocketTimeoutException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Function;
@@ -70,7 +67,6 @@ final class JedisRenewals {
       ThreadUtils.newDaemonPool("paddock-renewal-", THREADS, MAX_QUEUED_RENEWALS);
   private final @Nullable ShardWorkers shardWorkers;
   private final GenericKeyedObjectPool<Server, Connection> connections;
-  private final Map<ByteBuffer, CompletableFuture<?>> pendingByKey = new ConcurrentHashMap<>();
 
   /** Takes a Jedis factory, or its refresh scope's proxy. Opens no connection. */
   JedisRenewals(RedisConnectionFactory factory, Duration commandTimeout) {
@@ -113,9 +109,6 @@ final class JedisRenewals {
             reply.completeExceptionally(e);
           }
         };
-    ByteBuffer key = ByteBuffer.wrap(keys[0]);
-    pendingByKey.put(key, reply);
-    var _ = reply.whenComplete((value, failure) -> pendingByKey.remove(key, reply));
     try {
       if (shardWorkers == null) {
         workers.execute(task);
@@ -128,14 +121,6 @@ final class JedisRenewals {
       reply.completeExceptionally(e);
     }
     return reply;
-  }
-
-  /** Waits briefly for a key's renewal, which would undo a shortened expiry if it came later. */
-  void awaitPending(byte[] key) {
-    CompletableFuture<?> pending = pendingByKey.get(ByteBuffer.wrap(key));
-    if (pending != null) {
-      ThreadUtils.awaitQuietly(pending, Duration.ofMillis(100));
-    }
   }
 
   private Object sendToPrimary(byte[] key, Protocol.Command command, byte[][] words)
