@@ -109,10 +109,14 @@ final class JedisRenewalsIT {
       leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
 
       proxy.blackHoleConnections();
+      try {
       leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
 
       eventually(() -> leases.getFirst().extend() == ExtensionOutcome.EXTENDED);
-      proxy.closeConnections();
+      } finally {
+        // The application's own connections would otherwise keep it from closing.
+        proxy.closeConnections();
+      }
     }
   }
 
