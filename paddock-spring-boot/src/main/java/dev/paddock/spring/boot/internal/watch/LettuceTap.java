@@ -4,6 +4,8 @@
  */
 package dev.paddock.spring.boot.internal.watch;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import dev.paddock.redis.lettuce.internal.ReplyGuards;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
@@ -23,6 +25,7 @@ import io.lettuce.core.protocol.RedisCommand;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.net.SocketAddress;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -51,6 +54,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  */
 record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
     implements RedisConnectionStateListener {
+  private static final ByteBuffer PADDOCK_KEY_PREFIX =
+      US_ASCII.encode(WatchedCommand.PADDOCK_KEY_PREFIX);
+
   /** The commands that a predicate has reported. Each may still pass several writers. */
   private static final Set<RedisCommand<?, ?, ?>> ROUTED =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -153,15 +159,32 @@ record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
     if (isRouted ? !ROUTED.add(original) : ROUTED.contains(original)) {
       return;
     }
-    // Encode the command, because Lettuce reveals only its first key.
+    try {
+      if (!beginsWithPaddockKey(command)) {
+        parse(command);
+      }
+    } catch (RuntimeException e) {
+      // Lettuce will meet the same failure of the codec, and report it in its usual way.
+      Logs.of(LettuceTap.class).debug("Cannot encode a command", e);
+    }
+  }
+
+  /** {@link WatchedCommand#ranges} would ignore such a command, so it need not be parsed. */
+  private static boolean beginsWithPaddockKey(RedisCommand<?, ?, ?> command) {
+    ByteBuffer key = command.getArgs() == null ? null : command.getArgs().getFirstEncodedKey();
+    int length = PADDOCK_KEY_PREFIX.remaining();
+    return key != null
+        && key.remaining() >= length
+        && key.slice(key.position(), length).equals(PADDOCK_KEY_PREFIX);
+  }
+
+  /** Encodes the command first, because Lettuce reveals only its first key. */
+  private void parse(RedisCommand<?, ?, ?> command) {
     ByteBuf encoded = Unpooled.buffer();
     try {
       command.encode(encoded);
       new CommandParser(listener)
           .parse(encoded.array(), encoded.arrayOffset(), encoded.writerIndex());
-    } catch (RuntimeException e) {
-      // Lettuce will meet the same failure of the codec, and report it in its usual way.
-      Logs.of(LettuceTap.class).debug("Cannot encode a command", e);
     } finally {
       encoded.release();
     }

@@ -27,6 +27,7 @@ enum WatchedCommand {
   SCAN;
 
   static final int MAX_NAME_LENGTH = 9;
+  static final String PADDOCK_KEY_PREFIX = "pdk:";
   private static final WatchedCommand[] ALL = values();
 
   /** Returns the command with this name in any case, or null. Allocates nothing. */
@@ -71,7 +72,7 @@ enum WatchedCommand {
           case PEXPIREAT -> keyIfExpired(arguments, System.currentTimeMillis());
           case KEYS, SCAN -> Stream.of(pattern(arguments)).filter(not("*"::equals)).toList();
         };
-    return named.stream().anyMatch(text -> text.startsWith("pdk:"))
+    return named.stream().anyMatch(text -> text.startsWith(PADDOCK_KEY_PREFIX))
         ? List.of()
         : named.stream().map(text -> new KeyRange(text, this == KEYS || this == SCAN)).toList();
   }

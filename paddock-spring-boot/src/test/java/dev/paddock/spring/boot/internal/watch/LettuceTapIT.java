@@ -101,6 +101,22 @@ final class LettuceTapIT {
   }
 
   @Test
+  void delete_thatBeginsWithAKeyOfPaddock_isNotParsed() {
+    try (RedisServerProcess redis = RedisServerProcess.start()) {
+      withFactories(
+          new RedisStandaloneConfiguration("127.0.0.1", redis.port()),
+          LettuceClientConfiguration.defaultConfiguration(),
+          factory -> {
+            assertReportedOnce(factory, "pdk", "a");
+
+            reports.clear();
+            new StringRedisTemplate(factory).delete(List.of("pdk:lease", "a"));
+            assertThat(reports).isEmpty();
+          });
+    }
+  }
+
+  @Test
   void attach_withReplicaReads_keepsTheClientsOtherOptions() {
     ClientOptions options =
         ClientOptions.builder().useHashIndexQueue(false).replayFilter(_ -> true).build();
