@@ -1,28 +1,11 @@
--- ADOPTED_EVICT: Replaces lease records with eviction marks, and deletes other keys.
+-- ADOPTED_EVICT: Evicts a key.
 --
--- KEYS[i]    At most one value, followed by lease records.
--- ARGV[1]    Its i-th letter is M if KEYS[i] gets a mark, or K if it gets one unless receipts
---            track its deletes (see adopted_fill.lua).
--- Reply      DONE.
--- Invariant  Afterwards, each key without a K holds a mark or does not exist. A full Redis gets no
---            marks, because they are written first: it refuses only a script's first write.
---            second_load.lua explains the mark, whose lifetime rules.lua repeats.
+-- KEYS[1]    The application's cached value.
+-- KEYS[2]    Its lease record, which gets a mark (see adopted_mark.lua). Later keys are deleted.
+-- Reply      None.
+-- Invariant  Afterwards, no key is left except the mark, which a full Redis refuses. Each eviction
+--            sends this text, so keep it short: after NOSCRIPT, the retry of an EVALSHA would run
+--            behind the application's next write of the key, and delete it.
 
-local unmarked = {}
-for i, key in ipairs(KEYS) do
-  local letter = string.sub(ARGV[1], i, i)
-  local text = letter == 'K' and redis.pcall('GET', key)
-  text = type(text) == 'string' and text or ''
-  local doubt = string.sub(text, DOUBT.first, DOUBT.last)
-  -- A load that follows a delete is stopped by a receipt. A confirming load notices deletes itself.
-  local mark = doubt == 'D' and string.sub(text, CONFIRMS.first, CONFIRMS.last) or 'E'
-  if (#text == 1 and tonumber(text)) or doubt == 'U' then
-    -- The key stays as it is.
-  elseif (letter ~= 'M' and letter ~= 'K') or redis.pcall('SET', key, mark, 'PX', '5000').err then
-    unmarked[#unmarked + 1] = key
-  end
-end
-if #unmarked > 0 then
-  redis.call('DEL', unpack(unmarked))
-end
-return 'DONE'
+local mark = redis.pcall('SET', KEYS[2], 'E', 'PX', '5000')
+redis.call('DEL', KEYS[1], unpack(KEYS, mark.err and 2 or 3))

@@ -106,8 +106,11 @@ final class AdoptedWritesTest {
 
     @Override
     protected CompletionStage<?> eval(byte[] script, byte[][] keys, byte[]... args) {
+      if (args.length == 0) {
+        return send(keys, true, () -> evictSlotBySlot(script, keys));
+      }
       if (keys.length > 1) {
-        return send(keys, true, () -> evictKeyByKey(script, keys, args[0]));
+        return send(keys, true, () -> markKeyByKey(script, keys, args[0]));
       }
       Object[] words =
           Stream.concat(Stream.of("EVAL", script, 1, keys[0]), Stream.of(args)).toArray();
@@ -115,7 +118,12 @@ final class AdoptedWritesTest {
     }
 
     /** Splits the evict script, because the in-memory Redis refuses keys in different slots. */
-    private void evictKeyByKey(byte[] script, byte[][] keys, byte[] letters) {
+    private void evictSlotBySlot(byte[] script, byte[][] keys) {
+      fleet.redis.command("EVAL", script, 2, keys[0], keys[1]);
+      Stream.of(keys).skip(2).forEach(key -> fleet.redis.command("DEL", key));
+    }
+
+    private void markKeyByKey(byte[] script, byte[][] keys, byte[] letters) {
       for (int i = 0; i < keys.length; i++) {
         byte[] letter = i < letters.length ? new byte[] {letters[i]} : new byte[0];
         fleet.redis.command("EVAL", script, 1, keys[i], letter);

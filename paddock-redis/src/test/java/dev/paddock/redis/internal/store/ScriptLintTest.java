@@ -81,9 +81,10 @@ final class ScriptLintTest {
   }
 
   /** The lint rules cannot follow a script that takes any number of keys. */
-  @Test
-  void evictScript_startsWithACommentOnItsKeysAndReply() throws IOException {
-    assertContract("ADOPTED_EVICT", source("ADOPTED_EVICT"));
+  @ParameterizedTest
+  @ValueSource(strings = {"ADOPTED_EVICT", "ADOPTED_MARK"})
+  void scriptWithManyKeys_startsWithACommentOnItsKeysAndReply(String name) throws IOException {
+    assertContract(name, source(name));
   }
 
   private static void assertContract(String name, String source) {
