@@ -24,6 +24,12 @@ final class StalenessMutations {
             "no-eviction-mark",
             "an eviction of an adopted value leaves no mark",
             REDIS + "adopted_evict.lua",
+            "err and 2 or 3",
+            "2"),
+        of(
+            "no-clear-mark",
+            "a clear or a revocation in an adopted cache leaves no mark",
+            REDIS + "adopted_mark.lua",
             "redis.pcall('SET', key, mark, 'PX', '5000').err",
             "true"),
         of(

@@ -71,7 +71,7 @@ final class TrafficWorld extends FleetWorld {
   private static final Duration SETTLING_TIME = Duration.ofMillis(500);
 
   private static final Set<String> REMOVAL_SCRIPTS =
-      Set.of("APP_DEL", "ADOPTED_EVICT", "ADOPTED_REVOKE");
+      Set.of("APP_DEL", "ADOPTED_EVICT", "ADOPTED_MARK", "ADOPTED_REVOKE");
 
   final TrafficShape shape;
   final @Nullable TrafficLimit limit;
