@@ -1,11 +1,11 @@
--- ADOPTED_EVICT: Evicts a key.
+-- ADOPTED_EVICT: One key.
 --
--- KEYS[1]    The application's cached value.
+-- KEYS[1]    The application's cached value, which this script deletes.
 -- KEYS[2]    Its lease record, which gets a mark (see adopted_mark.lua). Later keys are deleted.
--- Reply      None.
+-- Reply      An empty string.
 -- Invariant  Afterwards, no key is left except the mark, which a full Redis refuses. Each eviction
---            sends this text, so keep it short: after NOSCRIPT, the retry of an EVALSHA would run
---            behind the application's next write of the key, and delete it.
+--            sends this text and its title, so keep both short (see decision 0254).
 
-local mark = redis.pcall('SET', KEYS[2], 'E', 'PX', '5000')
-redis.call('DEL', KEYS[1], unpack(KEYS, mark.err and 2 or 3))
+local err = redis.pcall('SET', KEYS[2], 'E', 'PX', '5000').err
+redis.call('DEL', KEYS[1], unpack(KEYS, err and 2 or 3))
+return ''
