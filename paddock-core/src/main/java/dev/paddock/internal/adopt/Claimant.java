@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasDeferredPuts whether the caller has loaded values that will be stored at its commit
  * @param isTimed whether a time limit or circuit breaker around the call also measures its wait
  * @param observer is notified of the call's waits, unless its loader is an observer itself
+ * @param batch the batch in which the caller loads this key with others; null for a single read
  */
 public record Claimant(
     @Nullable Object method,
@@ -35,10 +36,11 @@ public record Claimant(
     boolean mayWrite,
     boolean hasDeferredPuts,
     boolean isTimed,
-    @Nullable WaitObserver observer) {
+    @Nullable WaitObserver observer,
+    @Nullable ClaimBatch batch) {
   /** A caller of which nothing is known. The withers add to it. */
   public static final Claimant UNKNOWN =
-      new Claimant(null, null, false, 0, false, () -> false, false, false, false, null);
+      new Claimant(null, null, false, 0, false, () -> false, false, false, false, null, null);
 
   /**
    * A loader that supplies its caller's {@link Claimant}. Waiters get the loaded value only if that
@@ -110,6 +112,12 @@ public record Claimant(
     return copy.toClaimant();
   }
 
+  public Claimant inBatch(ClaimBatch batch) {
+    Copy copy = new Copy(this);
+    copy.batch = batch;
+    return copy.toClaimant();
+  }
+
   /** A mutable copy, so that each wither names only what it changes. */
   private static final class Copy {
     @Nullable Object method;
@@ -122,6 +130,7 @@ public record Claimant(
     boolean hasDeferredPuts;
     boolean isTimed;
     @Nullable WaitObserver observer;
+    @Nullable ClaimBatch batch;
 
     Copy(Claimant original) {
       method = original.method;
@@ -134,6 +143,7 @@ public record Claimant(
       hasDeferredPuts = original.hasDeferredPuts;
       isTimed = original.isTimed;
       observer = original.observer;
+      batch = original.batch;
     }
 
     Claimant toClaimant() {
@@ -147,7 +157,8 @@ public record Claimant(
           mayWrite,
           hasDeferredPuts,
           isTimed,
-          observer);
+          observer,
+          batch);
     }
   }
 }

@@ -6,40 +6,17 @@ package dev.paddock.internal.aside;
 
 import dev.paddock.internal.aside.AsideKey.StoreUnavailableException;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A loaded value that is to be stored. If it cannot be serialized, its caller still gets it. */
 record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
-  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
-
-  /** Failures per value class. Static, because an application may create a cache-aside per call. */
-  private static final ClassValue<AtomicLong> SERIALIZATION_FAILURE_COUNTS =
-      new ClassValue<>() {
-        @Override
-        protected AtomicLong computeValue(Class<?> type) {
-          return new AtomicLong();
-        }
-      };
-
-  /** Serializes the value, or returns null on failure. Logs failures 1, 10, 100 and so on. */
+  /** Serializes the value, or returns null on failure. */
   byte @Nullable [] trySerialize() {
     try {
       return key.encode(value);
     } catch (RuntimeException e) {
-      long count = SERIALIZATION_FAILURE_COUNTS.get(value.getClass()).incrementAndGet();
-      if (Long.toString(count).matches("10*")) {
-        LOGGER.log(
-            System.Logger.Level.WARNING,
-            "A cache-aside cannot serialize a "
-                + value.getClass().getName()
-                + ", so it is loaded on every read. Check the value serializer or codec. This is"
-                + " failure "
-                + count
-                + " of that class; the next warning comes after ten times as many.",
-            e);
-      }
+      SerializationWarning.log(value, e);
       return null;
     }
   }
@@ -65,6 +42,7 @@ record AsideValue<V>(AsideKey<V> key, V value, @Nullable Duration timeToLive) {
     try {
       return key.withCircuitBreaker(() -> writeIfSerializable(write));
     } catch (StoreUnavailableException e) {
+      key.foundStoreUnavailable = true;
       return false;
     }
   }

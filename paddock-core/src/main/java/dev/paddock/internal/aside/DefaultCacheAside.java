@@ -12,6 +12,7 @@ import dev.paddock.internal.adopt.UnprotectedMode;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -49,14 +50,42 @@ public final class DefaultCacheAside<K, V> implements CacheAside<K, V> {
       K key, ValuePolicy<? super T> policy, @Nullable Duration timeToLive, ValueLoader<T, E> loader)
       throws E {
     requireNonNull(loader, "loader");
-    AsideKey<V> asideKey = newAsideKey(key);
-    asideKey.policy = (ValuePolicy<V>) policy;
-    asideKey.requestedTtl = timeToLive;
+    AsideKey<V> asideKey = newKeyToRead(key, policy, timeToLive);
     UnprotectedMode mode = asideKey.unprotectedMode();
     return (T)
         (mode == null
-            ? new AsideRead<V, E>(asideKey, loader).get()
-            : new UnprotectedGet<V, E>(asideKey, loader, mode.stats()).get());
+            ? new AsideRead<>(asideKey, loader.getClass()).get(loader)
+            : new UnprotectedGet<>(asideKey, mode.stats()).get(loader));
+  }
+
+  @Override
+  public <T extends V, E extends Exception> Map<K, T> getAll(
+      Collection<? extends K> keys, Duration timeToLive, BulkValueLoader<K, T, E> loader) throws E {
+    return readAll(keys, requireNonNull(timeToLive, "timeToLive"), loader);
+  }
+
+  @Override
+  public <T extends V, E extends Exception> Map<K, T> getAll(
+      Collection<? extends K> keys, BulkValueLoader<K, T, E> loader) throws E {
+    return readAll(keys, null, loader);
+  }
+
+  private <T extends V, E extends Exception> Map<K, T> readAll(
+      Collection<? extends K> keys, @Nullable Duration timeToLive, BulkValueLoader<K, T, E> loader)
+      throws E {
+    AsidePage<K, V> page =
+        new AsidePage<>(
+            key -> newKeyToRead(key, ACCEPT_ALL, timeToLive),
+            requireNonNull(loader, "loader").getClass());
+    return BulkGet.getAll(keys, page, loader);
+  }
+
+  @SuppressWarnings("unchecked") // The policy tests a value's type before it uses the value.
+  private AsideKey<V> newKeyToRead(K key, ValuePolicy<?> policy, @Nullable Duration timeToLive) {
+    AsideKey<V> asideKey = newAsideKey(key);
+    asideKey.policy = (ValuePolicy<V>) policy;
+    asideKey.requestedTtl = timeToLive;
+    return asideKey;
   }
 
   @Override

@@ -7,6 +7,7 @@ package dev.paddock.internal.aside;
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.adopt.ObserveModeStats;
 import dev.paddock.internal.aside.AsideKey.WriteTiming;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,20 +15,42 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stats null unless the call is measured
  */
-record UnprotectedGet<V, E extends Exception>(
-    AsideKey<V> key, ValueLoader<? extends V, E> loader, @Nullable ObserveModeStats stats) {
-  @Nullable V get() throws E {
-    V value = stats == null ? readCachedValue() : stats.<V>readAndCount(this::readCachedValue);
-    if (value != null) {
-      return value;
+record UnprotectedGet<V>(AsideKey<V> key, @Nullable ObserveModeStats stats) {
+  <E extends Exception> @Nullable V get(ValueLoader<? extends V, E> loader) throws E {
+    V value = readAndCount();
+    if (value == null) {
+      value = load(loader, stats);
+      store(value);
     }
-    key.checkTimeToLive();
+    return value;
+  }
+
+  KeyRead<V> readForPage() {
+    V value = readAndCount();
+    return value == null ? new KeyRead.Unprotected<>(this::store) : new KeyRead.Hit<>(value);
+  }
+
+  private @Nullable V readAndCount() {
+    Supplier<@Nullable V> read =
+        key.prefetched == null ? this::readCachedValue : key.prefetched::value;
+    V value = stats == null ? read.get() : stats.<V>readAndCount(read);
+    if (value == null) {
+      key.checkTimeToLive();
+    }
+    return value;
+  }
+
+  static <T, E extends Exception> @Nullable T load(
+      ValueLoader<T, E> loader, @Nullable ObserveModeStats stats) throws E {
     Runnable end = stats == null ? () -> {} : stats.startLoad();
     try {
-      value = loader.load();
+      return loader.load();
     } finally {
       end.run();
     }
+  }
+
+  private void store(@Nullable V value) {
     AsideValue<V> result = key.toStorable(value);
     if (result != null) {
       // Do not sample in the caller's pipeline or MULTI, where the extra read would add a reply.
@@ -36,7 +59,6 @@ record UnprotectedGet<V, E extends Exception>(
       }
       result.write();
     }
-    return value;
   }
 
   private @Nullable V readCachedValue() {

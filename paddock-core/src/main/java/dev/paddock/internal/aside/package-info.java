@@ -9,7 +9,7 @@
  *
  * <p>{@code AsideRead} reads, and {@code AsideWrite} writes. While protection is off, {@code
  * UnprotectedGet} reads instead. Each Redis client implements {@code AsideKey} and {@code
- * KeyWriter}.
+ * KeyWriter}. {@code BulkGet} runs a {@code getAll}, whose keys a {@code BulkGet.Page} reads.
  *
  * <p>If Redis fails, {@code get} runs the loader, because cache-aside has no error handler. If
  * {@code get} threw instead, each caller would load separately in its own catch block. If a value

@@ -13,6 +13,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.StoreException;
 import dev.paddock.internal.Checks;
 import dev.paddock.internal.RedisError;
+import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.Deleter;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -79,20 +81,18 @@ public final class StoreCacheAside<V> implements Deleter {
   private <T> CompletableFuture<@Nullable T> sendCommand(
       String operation, StoreKey key, Supplier<CompletionStage<T>> command) {
     CompletableFuture<@Nullable T> result = new CompletableFuture<>();
-    gateway.callIfAvailable(
-        cache.name(),
-        operation,
-        key,
-        command,
-        (reply, error) -> {
-          if (error == null) {
-            result.complete(reply);
-          } else {
-            result.completeExceptionally(error);
-          }
-        },
-        null);
+    gateway.callIfAvailable(cache.name(), operation, key, command, completing(result), null);
     return result;
+  }
+
+  private static <T> StoreCallback<T> completing(CompletableFuture<@Nullable T> result) {
+    return (reply, error) -> {
+      if (error == null) {
+        result.complete(reply);
+      } else {
+        result.completeExceptionally(error);
+      }
+    };
   }
 
   /** Waits for a reply. It needs no timeout, because the gateway enforces one. */
@@ -237,23 +237,62 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public @Nullable V read() {
-      return readBytes() instanceof ReadReply.Found found
+      return valueOf(readHere());
+    }
+
+    @Override
+    public void prefetch(List<AsideKey<V>> asideKeys) {
+      List<Key> keys = asideKeys.stream().map(key -> (Key) key).toList();
+      Function<StoreKey, CompletionStage<ReadReply>> batch =
+          gateway.readAll(keys.stream().map(key -> key.storeKey).toList());
+      List<CompletableFuture<@Nullable ReadReply>> replies =
+          keys.stream().map(key -> key.receive(batch, keys.size())).toList();
+      StoreException failure = null;
+      for (int i = 0; i < keys.size(); i++) {
+        try {
+          keys.get(i).setPrefetched(keys.get(i).valueOf(await(replies.get(i))));
+        } catch (StoreException e) {
+          // Keep the other replies, because only one shard may be down.
+          failure = e;
+        }
+      }
+      if (failure != null) {
+        throw failure;
+      }
+    }
+
+    private CompletableFuture<@Nullable ReadReply> receive(
+        Function<StoreKey, CompletionStage<ReadReply>> batch, int batchSize) {
+      CompletableFuture<@Nullable ReadReply> reply = new CompletableFuture<>();
+      gateway.receiveBatchReply(
+          cache.name(), storeKey, batchSize, () -> batch.apply(storeKey), completing(reply));
+      // MGET reports a key of another type as missing, and only GET can tell them apart.
+      return reply.thenCompose(found ->
+          found instanceof ReadReply.Found
+              ? reply
+              : sendCommand("GET", storeKey, () -> gateway.store().read(storeKey)));
+    }
+
+    private @Nullable ReadReply readHere() {
+      return await(sendCommand("GET", storeKey, () -> gateway.store().readHere(storeKey)));
+    }
+
+    private @Nullable V valueOf(@Nullable ReadReply reply) {
+      throwIfWrongType(reply);
+      return reply instanceof ReadReply.Found found
           ? deserialize(RawValues.unwrap(found.entry().payload()))
           : null;
     }
 
-    private @Nullable ReadReply readBytes() {
-      ReadReply reply =
-          await(sendCommand("GET", storeKey, () -> gateway.store().readHere(storeKey)));
+    private void throwIfWrongType(@Nullable ReadReply reply) {
       if (reply instanceof ReadReply.Unreadable) {
         throw AsideKey.wrongTypeException(StoreKey.of(bytes), null);
       }
-      return reply;
     }
 
     @Override
     public void throwIfWrongType() {
-      var _ = readBytes();
+      throwIfWrongType(readHere());
     }
 
     @Override

@@ -135,6 +135,11 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
+  /** Hands the load of a claim to its caller, once the rest of its batch is ready too. */
+  public void grantToCaller() {
+    ((ClaimCall.GrantingLoader<K, V>) loader).grant(this);
+  }
+
   /** Ends the run without a result, so that another caller or a retry can load the key. */
   public void cancel() {
     cancelled = true;
@@ -192,9 +197,16 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
   }
 
   boolean isNonBlocking() {
-    return loader instanceof BulkLoad<K, V> batch
-        ? batch.isNonBlocking() || (permits != null && permits.awaitsBatchPermit())
-        : isAsynchronous(loader);
+    if (isPartOfBulkRead(loader) && permits != null && permits.awaitsBatchPermit()) {
+      return true;
+    }
+    return loader instanceof BulkLoad<K, V> batch ? batch.isNonBlocking() : isAsynchronous(loader);
+  }
+
+  static boolean isPartOfBulkRead(@Nullable Loader<?, ?> loader) {
+    return loader instanceof BulkLoad
+        || (loader instanceof ClaimCall.GrantingLoader<?, ?> granting
+            && granting.batcher() != null);
   }
 
   static boolean isAsynchronous(Loader<?, ?> loader) {

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.entry;
 
 import dev.paddock.CacheAside;
 import dev.paddock.CacheAsideBuilder;
@@ -31,6 +32,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -172,6 +174,65 @@ final class CacheAsideIT extends ClientSuite {
     aside.delete("user:1");
     assertThat(keysBesidesMarks()).as("four values and two receipts").isEqualTo(6L);
     assertThat(events).filteredOn(CacheEvent.Hit.class::isInstance).hasSize(2);
+  }
+
+  @Test
+  void getAll_loadsOnlyTheKeysThatNobodyElseIsLoading() {
+    CacheAside<String, String> aside = builder().build();
+    CacheAside<String, String> other = builder().build();
+    redis.command("SET", "a", "theirs");
+    Call single = loading(() -> other.get("b", TTL, () -> held("single")));
+
+    Map<String, String> page =
+        aside.getAll(
+            List.of("d", "c", "b", "a", "d"),
+            TTL,
+            missing -> {
+              assertThat(missing).containsExactlyInAnyOrder("c", "d");
+              released.countDown();
+              return Map.of("d", "loaded", "e", "not asked for");
+            });
+
+    assertThat(page)
+        .containsExactly(entry("d", "loaded"), entry("b", "single"), entry("a", "theirs"));
+    assertThat(single.join()).isEqualTo("single");
+    assertThat(List.of("c", "d", "e"))
+        .map(CacheAsideIT::stored)
+        .containsExactly(null, "loaded", null);
+    assertThat((Long) redis.command("PTTL", "d")).isBetween(570_000L, 600_000L);
+  }
+
+  @Test
+  void getAll_keyOfAnotherType_throwsWithAndWithoutMget() {
+    CacheAside<String, String> aside = builder().build();
+    redis.command("SET", "a", "theirs");
+    redis.command("HSET", "hash", "field", "value");
+
+    try {
+      for (String rule : List.of("+mget", "-mget")) {
+        redis.command("ACL", "SETUSER", "default", rule);
+        assertThat(aside.getAll(List.of("a", "b"), _ -> Map.of("b", "loaded"))).hasSize(2);
+        assertThatThrownBy(() -> aside.getAll(List.of("a", "hash"), _ -> Map.of()))
+            .isInstanceOf(IllegalStateException.class)
+            .hasMessageContaining("WRONGTYPE");
+      }
+    } finally {
+      redis.command("ACL", "SETUSER", "default", "+@all");
+    }
+  }
+
+  @Test
+  void getAll_whileRedisIsDown_returnsTheLoadedValues() {
+    try (RedisServerProcess dying = RedisServerProcess.start()) {
+      CacheAside<String, String> aside =
+          paddock(client.store(dying.uri()), Duration.ofMillis(200))
+              .cacheAside("users", Codecs.string())
+              .build();
+      dying.kill();
+
+      Map<String, String> rows = Map.of("a", "one", "b", "two");
+      assertThat(aside.getAll(rows.keySet(), _ -> rows)).isEqualTo(rows);
+    }
   }
 
   @Test

@@ -132,6 +132,14 @@ public interface AppKey<V> {
     return send(claim, sent -> !blocking || sent.answer().isDone());
   }
 
+  /**
+   * Sends one {@link Claim} of a blocking bulk read. It must not wait for the reply, so that the
+   * claims of all keys travel concurrently.
+   */
+  default Claim claimInBatch(Supplier<Claim> claim) {
+    return claim.get();
+  }
+
   /** Returns whether an asynchronous load that did not have to wait may start on this thread. */
   default boolean mayLoadOnThisThread() {
     return false;

@@ -7,11 +7,15 @@ package dev.paddock.spring.boot.docs;
 import dev.paddock.CacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.CacheManager;
 import org.springframework.data.redis.core.RedisTemplate;
 import org.springframework.stereotype.Service;
 
-/** The first example of the cache-aside guide. It only has to compile. */
+/** The Spring examples of the cache-aside guide. They only have to compile. */
 interface CacheAsideGuide {
   record User(String name) {}
 
@@ -19,6 +23,20 @@ interface CacheAsideGuide {
     @Nullable User find(long id);
 
     void rename(long id, String name);
+  }
+
+  record Post(String title) {}
+
+  interface Database {
+    Map<Long, Post> findPosts(Set<Long> ids);
+  }
+
+  @SuppressWarnings("NullAway") // The guide's application has this cache.
+  static Map<Long, Post> readPage(
+      CacheAsideFactory asides, CacheManager cacheManager, Database database, List<Long> ids) {
+    CacheAside<Long, Post> posts = asides.create(cacheManager.getCache("posts"));
+    Map<Long, Post> page = posts.getAll(ids, missing -> database.findPosts(missing));
+    return page;
   }
 
   @Service

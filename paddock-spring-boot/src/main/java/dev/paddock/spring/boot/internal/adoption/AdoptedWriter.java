@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.writer.BulkWriterRead;
 import dev.paddock.spring.boot.internal.writer.WriterBinding;
 import dev.paddock.spring.boot.internal.writer.WriterDispatcher;
 import java.lang.reflect.Modifier;
@@ -105,6 +106,13 @@ public final class AdoptedWriter implements MethodInterceptor {
     AdoptedWriter interceptor = interceptorOf(writer);
     WriterDispatcher known = interceptor == null ? null : interceptor.dispatcher;
     return known == null ? null : known.writer();
+  }
+
+  /** Returns null unless the writer is adopted, and a bulk read of this cache can bypass it. */
+  public static @Nullable BulkWriterRead bulkReadOf(RedisCacheWriter writer, String cache) {
+    AdoptedWriter interceptor = interceptorOf(writer);
+    WriterDispatcher known = interceptor == null ? null : interceptor.getOrRenewDispatcher();
+    return known == null ? null : BulkWriterRead.of(known, cache);
   }
 
   RedisCacheWriter target() {

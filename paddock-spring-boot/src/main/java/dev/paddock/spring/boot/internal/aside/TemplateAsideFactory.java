@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.CacheAside;
 import dev.paddock.internal.aside.DefaultCacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.Adoption;
 import dev.paddock.spring.boot.internal.engine.AdoptedOptions;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
@@ -22,6 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.cache.Cache;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 
@@ -81,6 +83,24 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
     Duration ttl =
         configured == null || configured.compareTo(Duration.ofMillis(1)) < 0 ? null : configured;
     return new DefaultCacheAside<>(key -> newKey(name, ttl, template, key));
+  }
+
+  @Override
+  public <K, V> CacheAside<K, V> create(Cache cache) {
+    if (requireNonNull(cache, "cache").getNativeCache() instanceof dev.paddock.Cache) {
+      throw new IllegalArgumentException(
+          "the cache "
+              + cache.getName()
+              + " belongs to Paddock's own manager, so call getAll on its native cache instead");
+    }
+    return new SpringCacheAside<>(cache, () -> adoptIfNew(cache), traceSupplier);
+  }
+
+  /** Adopts a cache whose manager was not found at startup. */
+  private void adoptIfNew(Cache cache) {
+    if (adoption != null && started && !AdoptedWriter.isAdopted(cache.getNativeCache())) {
+      adoption.adoptIfNew(cache);
+    }
   }
 
   private <K, V> TemplateKey<K, V> newKey(

@@ -58,7 +58,11 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
       ClaimLoop.Loader<Object, RuntimeException> loader,
       Supplier<Claimant> caller,
       @Nullable ActiveLoad parent) {
-    return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null).get(loader);
+    return newClaimLoop(caller, parent).get(loader);
+  }
+
+  public ClaimLoop<Object> newClaimLoop(Supplier<Claimant> caller, @Nullable ActiveLoad parent) {
+    return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null);
   }
 
   @Override
@@ -67,8 +71,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
       Supplier<Claimant> caller,
       @Nullable ActiveLoad parent,
       CompletableFuture<?> cancelled) {
-    return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null)
-        .getAsync(loader, cancelled);
+    return newClaimLoop(caller, parent).getAsync(loader, cancelled);
   }
 
   @Override

@@ -6,6 +6,7 @@
  * Serves the reads and writes of adopted caches. Each class uses only the classes listed after it.
  *
  * <ol>
+ *   <li>{@code BulkWriterRead} reads many keys for a cache-aside.
  *   <li>{@code WriterDispatcher} receives the calls of a cache writer.
  *   <li>{@code ProtectedRead} serves reads, and {@code UnprotectedRead} does so while protection is
  *       off. {@code InterceptedWrites} serves puts, evictions and clears.

@@ -1,0 +1,169 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.aside;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.paddock.Cache;
+import dev.paddock.CacheAside.BulkValueLoader;
+import dev.paddock.CacheAside.ValueLoader;
+import dev.paddock.internal.adopt.ObserveModeStats;
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.BulkClaimLoop;
+import dev.paddock.internal.adopt.miss.ClaimLoop;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs one {@code getAll}. It reads a chunk of keys, loads the missing ones that it is granted,
+ * waits for the rest, and then starts the next chunk. Confined to the calling thread.
+ */
+public final class BulkGet<K, V, E extends Exception> {
+  /** Bounds the size of a command and of a query, and the number of leases held at a time. */
+  private static final int CHUNK_SIZE = 500;
+
+  /** Reads the keys of one call, through a Redis client or a Spring cache. */
+  public interface Page<K, V> {
+    /** Reads distinct keys, and returns their outcomes in the same order. */
+    List<KeyRead<V>> read(List<K> keys);
+
+    /** Runs the loader of claimed keys, inside a tracing span if there is one. */
+    <T, E extends Exception> @Nullable T trace(Cache<?, ?> engine, ValueLoader<T, E> loader)
+        throws E;
+
+    /** Returns the counters of observe mode, or null if the last read was not measured. */
+    @Nullable ObserveModeStats observeStats();
+  }
+
+  /**
+   * The keys that can be loaded together. A cache decorator may spread its keys over engines. A
+   * refresh is kept apart from the misses, because its failure must not fail the call.
+   */
+  private record Group(Cache<?, ?> engine, boolean refresh) {}
+
+  private final Page<K, V> page;
+  private final BulkValueLoader<K, ? extends V, E> loader;
+
+  /** Holds every key from the start, which keeps the caller's order. */
+  private final Map<K, @Nullable V> values;
+
+  /** Whether a write has failed, so that further ones would each wait for a timeout. */
+  private boolean redisIsDown;
+
+  private BulkGet(
+      Collection<? extends K> keys, Page<K, V> page, BulkValueLoader<K, ? extends V, E> loader) {
+    this.page = page;
+    this.loader = loader;
+    this.values = LinkedHashMap.newLinkedHashMap(requireNonNull(keys, "keys").size());
+    keys.forEach(key -> values.put(requireNonNull(key, "key"), null));
+  }
+
+  /** Implements {@link dev.paddock.CacheAside#getAll}. */
+  @SuppressWarnings({"unchecked", "NullAway"}) // The cast is the caller's, and no null is left.
+  public static <K, V, T extends V, E extends Exception> Map<K, T> getAll(
+      Collection<? extends K> keys, Page<K, V> page, BulkValueLoader<K, T, E> loader) throws E {
+    BulkGet<K, V, E> get = new BulkGet<>(keys, page, loader);
+    List<K> distinct = new ArrayList<>(get.values.keySet());
+    for (int from = 0; from < distinct.size(); from += CHUNK_SIZE) {
+      get.getChunk(distinct.subList(from, Math.min(distinct.size(), from + CHUNK_SIZE)));
+    }
+    get.values.values().removeIf(value -> value == null);
+    return Collections.unmodifiableMap((Map<K, T>) get.values);
+  }
+
+  private void getChunk(List<K> keys) throws E {
+    List<KeyRead<V>> reads = page.read(keys);
+    Map<K, KeyRead.Unprotected<V>> unprotected = new LinkedHashMap<>();
+    Map<Group, Map<K, KeyRead.Claimed<V>>> groups = new LinkedHashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      K key = keys.get(i);
+      switch (reads.get(i)) {
+        case KeyRead.Hit<V> hit -> values.put(key, hit.value());
+        case KeyRead.Unprotected<V> miss -> unprotected.put(key, miss);
+        case KeyRead.Claimed<V> claimed ->
+            groups
+                .computeIfAbsent(
+                    new Group(claimed.loop().engine(), claimed.loop().isRefresh()),
+                    _ -> new LinkedHashMap<>())
+                .put(key, claimed);
+      }
+    }
+    if (!unprotected.isEmpty()) {
+      loadUnprotected(unprotected);
+    }
+    for (Map.Entry<Group, Map<K, KeyRead.Claimed<V>>> group : groups.entrySet()) {
+      loadOrWait(group.getKey().engine(), group.getValue());
+    }
+  }
+
+  private void loadUnprotected(Map<K, KeyRead.Unprotected<V>> misses) throws E {
+    Map<K, @Nullable V> results =
+        requireNonNull(UnprotectedGet.load(() -> callLoader(misses.keySet()), page.observeStats()));
+    values.putAll(results);
+    misses.forEach((key, miss) -> miss.store().accept(results.get(key)));
+  }
+
+  private void loadOrWait(Cache<?, ?> engine, Map<K, KeyRead.Claimed<V>> keys) throws E {
+    Map<K, ClaimLoop<V>> loops = new LinkedHashMap<>();
+    keys.forEach((key, claimed) -> loops.put(key, claimed.loop()));
+    try (BulkClaimLoop<K, V> claims = new BulkClaimLoop<>(loops, true)) {
+      while (!claims.isDone()) {
+        Map<K, ActiveLoad> loads = claims.advance();
+        if (loads.isEmpty()) {
+          claims.await();
+        } else {
+          loadAndStore(engine, keys, loads, claims);
+        }
+      }
+      values.putAll(claims.values());
+    } catch (ClaimLoop.SharedFailureException shared) {
+      throw AsideRead.<E>unwrap(shared, engine);
+    }
+  }
+
+  private void loadAndStore(
+      Cache<?, ?> engine,
+      Map<K, KeyRead.Claimed<V>> keys,
+      Map<K, ActiveLoad> loads,
+      BulkClaimLoop<K, V> claims)
+      throws E {
+    Map<K, KeyRead.Storer<V>> storers = new LinkedHashMap<>();
+    loads.forEach(
+        (key, load) -> storers.put(key, requireNonNull(keys.get(key)).beforeLoad().apply(load)));
+    Map<K, @Nullable V> results;
+    try {
+      results =
+          ActiveLoad.<Map<K, @Nullable V>, E>runTogether(
+              List.copyOf(loads.values()),
+              () -> page.trace(engine, () -> callLoader(loads.keySet())));
+    } catch (Throwable e) {
+      if (!claims.onFailed(e, Thread.currentThread().isInterrupted()).join()) {
+        throw e;
+      }
+      ClaimLoop.keepInterrupt(e);
+      return;
+    }
+    claims.releasePermit();
+    storers.forEach((key, storer) -> redisIsDown = redisIsDown || !storer.store(results.get(key)));
+    claims.onLoaded(results).join();
+  }
+
+  /** Calls the loader, and returns its results for exactly the given keys. */
+  private Map<K, @Nullable V> callLoader(Set<K> keys) throws E {
+    Map<? extends K, ? extends @Nullable V> loaded =
+        requireNonNull(
+            loader.load(Collections.unmodifiableSet(keys)),
+            "the loader returned null: return an empty map if the source has no values");
+    Map<K, @Nullable V> results = new LinkedHashMap<>();
+    keys.forEach(key -> results.put(key, loaded.get(key)));
+    return results;
+  }
+}

@@ -1,0 +1,75 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.engine;
+
+import dev.paddock.internal.RedisError;
+import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.miss.AppKey.Found;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+
+/**
+ * Reads many of the application's keys with one {@code MGET}.
+ *
+ * <p>{@code MGET} reports a key of another type as missing, so the engine checks each missing key
+ * with a {@code GET}, all concurrently. One {@code EXISTS} would be cheaper, but Paddock takes that
+ * command on the application's client for the start of a delete.
+ */
+public final class MultiGet {
+  /** Sends the command. Returns null in a pipeline. */
+  public interface Command {
+    @Nullable List<byte @Nullable []> send(byte[][] keys);
+  }
+
+  private MultiGet() {}
+
+  /**
+   * Returns what each key holds, in the order of the keys. An element is null if the caller must
+   * read that key alone, because {@code MGET} is refused or the key may hold another type.
+   *
+   * @param protector null if the engine must not read these keys
+   */
+  public static List<@Nullable Found<byte[]>> read(
+      List<byte[]> keys, Command mget, @Nullable Protector protector) {
+    List<@Nullable Found<byte[]>> found = new ArrayList<>(Collections.nCopies(keys.size(), null));
+    List<byte @Nullable []> values = sendUnlessRefused(mget, keys);
+    if (values == null || values.size() != keys.size()) {
+      return found;
+    }
+    Map<Integer, CompletableFuture<Boolean>> checks = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      if (values.get(i) != null) {
+        found.set(i, new Found<>(values.get(i)));
+      } else if (protector != null) {
+        checks.put(i, protector.isAbsent(keys.get(i)));
+      }
+    }
+    checks.forEach((index, absent) -> found.set(index, absent.join() ? new Found<>(null) : null));
+    return found;
+  }
+
+  /** Returns null if an ACL, a proxy or the client does not allow the command on these keys. */
+  private static @Nullable List<byte @Nullable []> sendUnlessRefused(
+      Command mget, List<byte[]> keys) {
+    try {
+      return mget.send(keys.toArray(byte[][]::new));
+    } catch (DataAccessException e) {
+      RedisError error = RedisError.of(e);
+      // With Jedis on a Cluster, Spring sends a GET for each key, which rejects another type.
+      if (RedisError.isCommandRefused(e)
+          || error == RedisError.CROSS_SLOT
+          || error == RedisError.WRONG_TYPE) {
+        return null;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,112 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.writer;
+
+import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.adopt.miss.AppKey.Found;
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.engine.AdoptedCache;
+import dev.paddock.spring.boot.internal.engine.GuardedRead;
+import dev.paddock.spring.boot.internal.engine.MultiGet;
+import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
+import dev.paddock.spring.boot.internal.writer.ReadObserver.ReadOutcome;
+import dev.paddock.spring.boot.internal.writer.ReadObserver.Reply;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.springframework.data.redis.cache.CacheStatisticsCollector;
+import org.springframework.data.redis.connection.RedisConnection;
+
+/** Reads many keys of a protected cache with one command, in place of Spring's own writer. */
+public final class BulkWriterRead {
+  private record Unread(int index, WriterKey writerKey, @Nullable NearRead near) {}
+
+  private final WriterBinding writer;
+  private final AdoptedCache cache;
+
+  private BulkWriterRead(WriterBinding writer, AdoptedCache cache) {
+    this.writer = writer;
+    this.cache = cache;
+  }
+
+  /** Returns null unless the cache is protected, and its writer's read is just a {@code GET}. */
+  public static @Nullable BulkWriterRead of(WriterDispatcher dispatcher, String name) {
+    WriterBinding writer = dispatcher.writer();
+    AdoptedCache cache = dispatcher.cache(name);
+    return cache == null
+            || cache.unprotectedMode() != null
+            || !writer.allowsDirectAccess()
+            || writer.route().hasAddressChanged()
+            || SpringInternals.mayLockDuringLoad(writer.target())
+        ? null
+        : new BulkWriterRead(writer, cache);
+  }
+
+  /**
+   * Returns each key's reply, or null for a key that the caller must read through its cache. If
+   * Redis fails, throws the same exception as a single read.
+   */
+  public List<@Nullable Reply> read(List<byte[]> keys) {
+    OutboxDeliveries.await();
+    List<@Nullable Reply> replies = new ArrayList<>(Collections.nCopies(keys.size(), null));
+    List<Unread> unread = new ArrayList<>(keys.size());
+    for (int i = 0; i < keys.size(); i++) {
+      WriterKey writerKey = new WriterKey(writer, cache, keys.get(i));
+      if (!needsSingleRead(writerKey)) {
+        NearRead near = NearRead.start(writerKey, false);
+        byte[] copy = near == null ? null : near.takeCopy();
+        if (copy == null) {
+          unread.add(new Unread(i, writerKey, near));
+        } else {
+          replies.set(i, new Reply(writerKey, copy, ReadOutcome.SUCCEEDED));
+        }
+      }
+    }
+    List<@Nullable Found<byte[]>> found = unread.isEmpty() ? List.of() : readRedis(unread);
+    for (int i = 0; i < found.size(); i++) {
+      Found<byte[]> stored = found.get(i);
+      if (stored != null) {
+        replies.set(unread.get(i).index, record(unread.get(i), stored.value()));
+      }
+    }
+    return replies;
+  }
+
+  /** A single read waits for this process's writes, and hides a value that is being replaced. */
+  private boolean needsSingleRead(WriterKey writerKey) {
+    return cache.writeSequencer().pending(writerKey.key()) != null
+        || ActiveLoad.isReloadingKey(writerKey::id);
+  }
+
+  private List<@Nullable Found<byte[]>> readRedis(List<Unread> keys) {
+    WriterKey first = keys.getFirst().writerKey;
+    List<byte[]> names = keys.stream().map(key -> key.writerKey.key()).toList();
+    return new GuardedRead(
+            cache.protector(), first.circuitBreaker(), true, writer.route(), first.key(), () -> {})
+        .read(() -> MultiGet.read(names, this::sendMget, cache.protector()));
+  }
+
+  private @Nullable List<byte @Nullable []> sendMget(byte[][] keys) {
+    try (RedisConnection connection = writer.store().factory().getConnection()) {
+      return connection.stringCommands().mGet(keys);
+    }
+  }
+
+  private Reply record(Unread key, byte @Nullable [] value) {
+    cache.protector().onRead(key.writerKey.key(), value != null);
+    CacheStatisticsCollector statistics = writer.statistics();
+    statistics.incGets(cache.name());
+    if (value == null) {
+      statistics.incMisses(cache.name());
+    } else {
+      statistics.incHits(cache.name());
+    }
+    if (key.near != null) {
+      key.near.onReply(value);
+    }
+    return new Reply(key.writerKey, value, ReadOutcome.SUCCEEDED);
+  }
+}
