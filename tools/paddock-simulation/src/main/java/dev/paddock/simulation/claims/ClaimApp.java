@@ -24,6 +24,7 @@ import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.AppKey;
 import dev.paddock.internal.adopt.miss.AppKey.SharingScope;
+import dev.paddock.internal.adopt.miss.BulkClaimLoop;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.simulation.claims.ClaimHistory.Effect;
@@ -35,12 +36,16 @@ import dev.paddock.simulation.plan.Kind;
 import dev.paddock.simulation.world.Invariant;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +54,14 @@ import org.jspecify.annotations.Nullable;
 final class ClaimApp {
   private static final CompletableFuture<Boolean> DONE = completedFuture(true);
   private static final long REPEAT_TOLERANCE_NANOS = 20_000_000;
+  private static final String BULK_READ = "CacheAside.getAll";
+
+  /** A key that a call has to load or refresh, unless another call does. */
+  private record Miss(
+      String key,
+      SharingScope reach,
+      ClaimLoop<String> loop,
+      CompletableFuture<Boolean> cancelled) {}
 
   /** A granted load, and the value that it read from the source. */
   private record Load(ActiveLoad open, Value value) {}
@@ -77,37 +90,48 @@ final class ClaimApp {
   }
 
   void read(String key) {
+    if (world.choices.shouldUseNew(BULK_READ)) {
+      readPage(key);
+    } else {
+      pod.call("read " + key, lookUp(key, this::loadOrWait));
+    }
+  }
+
+  /** Reads a key, and passes it on if it is missing or due for a refresh. */
+  private CompletableFuture<Boolean> lookUp(
+      String key, Function<Miss, CompletableFuture<Boolean>> onMiss) {
     long start = history.tick();
     WriteSequencer.Pending pending = writes.pending(bytes(key));
     CompletableFuture<Boolean> trusted =
         pending == null ? completedFuture(true) : pending.whenSettled();
-    pod.call(
-        "read " + key,
-        trusted.thenCompose(yes -> yes ? get(key, start) : loadWithoutRedis(key, start)));
+    return trusted.thenCompose(
+        yes -> yes ? get(key, start, onMiss) : onMiss.apply(missWithoutRedis(key, start)));
   }
 
-  private CompletableFuture<Boolean> get(String key, long start) {
+  private CompletableFuture<Boolean> get(
+      String key, long start, Function<Miss, CompletableFuture<Boolean>> onMiss) {
     return redis
         .get(key)
         .handle((found, failure) -> {
           if (failure != null) {
-            return loadWithoutRedis(key, start);
+            return onMiss.apply(missWithoutRedis(key, start));
           }
           protector.onRead(bytes(key), found != null);
-          return found == null
-              ? loadOrWait(key, start, SharingScope.FLEET, null)
-              : onHit(key, start, found);
+          Miss miss =
+              found == null
+                  ? newMiss(key, start, SharingScope.FLEET, null)
+                  : refreshIfDue(key, start, found);
+          return miss == null ? DONE : onMiss.apply(miss);
         })
         .thenCompose(next -> next);
   }
 
-  private CompletableFuture<Boolean> onHit(String key, long start, byte[] found) {
+  private @Nullable Miss refreshIfDue(String key, long start, byte[] found) {
     checkFound(key, start, found);
     EarlyRefresher refreshes = protector.earlyRefresher();
     return refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)
-        ? DONE
-        : loadOrWait(
-            key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
+        ? null
+        : newMiss(key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
   }
 
   private AppKey.Found<String> checkFound(String key, long start, byte[] found) {
@@ -116,15 +140,15 @@ final class ClaimApp {
     return new AppKey.Found<>(text(found));
   }
 
-  private CompletableFuture<Boolean> loadWithoutRedis(String key, long start) {
-    return loadOrWait(
+  private Miss missWithoutRedis(String key, long start) {
+    return newMiss(
         key,
         start,
         random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.PROCESS_IN_OUTAGE,
         null);
   }
 
-  private CompletableFuture<Boolean> loadOrWait(
+  private Miss newMiss(
       String key, long start, SharingScope reach, AppKey.@Nullable Hit<String> hit) {
     Claimant caller =
         Claimant.of(random.nextInt(8) == 0 ? "another method" : "the method", null)
@@ -147,19 +171,82 @@ final class ClaimApp {
             null,
             null,
             () -> {});
-    return new ClaimLoop<>(missed, () -> claimant, null, hit)
-        .getAsync(
-            open ->
-                load(open, key, reach, hit != null, cancelled).thenApply(ended -> "its own value"),
-            cancelled)
-        .handleAsync(
-            (value, failure) -> {
-              if (failure != null && !isExpected(FutureErrors.unwrap(failure))) {
-                world.reportViolation(Invariant.I13, "a call failed with " + failure);
-              }
-              return true;
-            },
-            pod.machine.executor());
+    return new Miss(key, reach, new ClaimLoop<>(missed, () -> claimant, null, hit), cancelled);
+  }
+
+  private CompletableFuture<Boolean> loadOrWait(Miss miss) {
+    return checkFailure(
+        miss.loop.getAsync(
+            open -> load(open, miss).thenApply(ended -> "its own value"), miss.cancelled));
+  }
+
+  /** Reads a key and some others in any order, as {@code CacheAside.getAll} does. */
+  private void readPage(String key) {
+    SplittableRandom pages = world.choices.streamOf(BULK_READ);
+    List<String> keys = new ArrayList<>(ClaimWorld.KEYS);
+    keys.removeIf(other -> !other.equals(key) && pages.nextInt(4) == 0);
+    Collections.shuffle(keys, pages);
+    List<Miss> misses = new ArrayList<>();
+    List<Miss> refreshes = new ArrayList<>();
+    Function<Miss, CompletableFuture<Boolean>> collect =
+        miss -> completedFuture((miss.loop.isRefresh() ? refreshes : misses).add(miss));
+    pod.call(
+        "read " + keys,
+        CompletableFuture.allOf(
+                keys.stream().map(each -> lookUp(each, collect)).toArray(CompletableFuture[]::new))
+            .thenCompose(read -> loadOrWaitTogether(misses))
+            .thenCompose(loaded -> loadOrWaitTogether(refreshes)));
+  }
+
+  private CompletableFuture<Boolean> loadOrWaitTogether(List<Miss> misses) {
+    if (misses.isEmpty()) {
+      return DONE;
+    }
+    Map<Miss, ClaimLoop<String>> loops = new LinkedHashMap<>();
+    misses.forEach(miss -> loops.put(miss, miss.loop));
+    BulkClaimLoop<Miss, String> claims = new BulkClaimLoop<>(loops, false);
+    return checkFailure(
+        DONE.thenCompose(begun -> advance(claims)).whenComplete((_, _) -> claims.close()));
+  }
+
+  private CompletableFuture<Boolean> advance(BulkClaimLoop<Miss, String> claims) {
+    if (claims.isDone()) {
+      return DONE;
+    }
+    Map<Miss, ActiveLoad> loads = claims.advance();
+    CompletableFuture<?> step =
+        loads.isEmpty() ? claims.whenChanged() : loadTogether(loads, claims);
+    // The engine's executor still runs a task after the process has closed.
+    return step.thenComposeAsync(ended -> advance(claims), protector.executor());
+  }
+
+  private CompletableFuture<?> loadTogether(
+      Map<Miss, ActiveLoad> loads, BulkClaimLoop<Miss, String> claims) {
+    List<CompletableFuture<?>> keys = new ArrayList<>();
+    loads.forEach((miss, open) -> keys.add(load(open, miss)));
+    CompletableFuture<?> query = CompletableFuture.allOf(keys.toArray(CompletableFuture[]::new));
+    return query
+        .handle((loaded, thrown) -> {
+          if (thrown == null) {
+            return ignoreResult(claims.onLoaded(Map.of()));
+          }
+          Throwable failure = FutureErrors.unwrap(thrown);
+          return claims
+              .onFailed(failure, failure instanceof CancellationException)
+              .thenCompose(recovered -> recovered ? DONE : ignoreResult(query));
+        })
+        .thenCompose(next -> next);
+  }
+
+  private CompletableFuture<Boolean> checkFailure(CompletableFuture<?> call) {
+    return call.handleAsync(
+        (value, failure) -> {
+          if (failure != null && !isExpected(FutureErrors.unwrap(failure))) {
+            world.reportViolation(Invariant.I13, "a call failed with " + failure);
+          }
+          return true;
+        },
+        pod.machine.executor());
   }
 
   private static boolean isExpected(Throwable failure) {
@@ -172,12 +259,10 @@ final class ClaimApp {
             && !String.valueOf(failure.getMessage()).contains("inside Paddock"));
   }
 
-  private CompletableFuture<Boolean> load(
-      ActiveLoad open,
-      String key,
-      SharingScope reach,
-      boolean refresh,
-      CompletableFuture<Boolean> cancelled) {
+  private CompletableFuture<Boolean> load(ActiveLoad open, Miss miss) {
+    String key = miss.key;
+    SharingScope reach = miss.reach;
+    boolean refresh = miss.loop.isRefresh();
     if (!open.isGranted()) {
       return pauseUpTo(20);
     }
@@ -201,7 +286,7 @@ final class ClaimApp {
     return pauseUpTo(millis)
         .thenCompose(loaded -> world.loadChangesItsKey() ? writeDuringLoad(load) : DONE)
         .thenCompose(changed -> random.nextBoolean() ? pauseUpTo(world.loadMillis) : DONE)
-        .thenCompose(ended -> finishLoad(load, cancelled));
+        .thenCompose(ended -> finishLoad(load, miss.cancelled));
   }
 
   private CompletableFuture<Boolean> writeDuringLoad(Load load) {

@@ -131,6 +131,12 @@ final class ClaimMutations {
             "      remove(range);",
             "if (waiting.containsKey(range)) { return; }"),
         of(
+            "bulk-read-misses-its-grants",
+            "a bulk read keeps waiting although its keys have been granted",
+            ENGINE + "load/bulk/GrantBatcher.java",
+            "onGranted.accept(() -> loaded.complete(Collections.emptyMap()));",
+            ""),
+        of(
             "commit-not-fenced",
             "a load that began before a commit stores its row afterwards",
             REVOCATIONS_FILE,
