@@ -73,6 +73,13 @@ public enum Benchmark {
   SPRING_MIX("spring-mix", "ordinary traffic, limited by a connection pool or by CPU"),
   SPRING_NEAR(
       "spring-near", "hits and CPU-bound traffic with a near cache, against RedisCacheManager"),
+  /** One thread reads 50 values of 200 bytes with {@code CacheAside.getAll} on an adopted cache. */
+  SPRING_PAGE(
+      "spring-page", "a warm page of 50 keys, against 50 @Cacheable calls and a hand-written MGET"),
+  /** A miss calls a method that sleeps for 1 ms. */
+  SPRING_VIRTUAL(
+      "spring-virtual",
+      "hits and misses on 256 virtual threads, adopted, against RedisCacheManager"),
   SPRING_CLEAR("spring-clear", "latency and stale reads of a cache that is cleared often"),
   SPRING_DELETE(
       "spring-delete",

@@ -6,6 +6,8 @@ package dev.paddock.benchmarks.contenders;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.paddock.CacheAside;
+import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import io.lettuce.core.RedisURI;
 import java.time.Duration;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
@@ -27,6 +30,8 @@ import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.RedisTemplate;
+import org.springframework.data.redis.serializer.RedisSerializer;
 
 /** Calls a {@code @Cacheable} method on a RedisCacheManager, with or without Paddock. */
 public final class AnnotatedReader implements StoringReader {
@@ -173,7 +178,25 @@ public final class AnnotatedReader implements StoringReader {
   @Override
   public void store(String key, byte[] value) {
     // Use putIfAbsent, because put may return before Redis has the value.
-    requireNonNull(context.getBean(CacheManager.class).getCache(CACHE)).putIfAbsent(key, value);
+    cache().putIfAbsent(key, value);
+  }
+
+  private Cache cache() {
+    return requireNonNull(context.getBean(CacheManager.class).getCache(CACHE));
+  }
+
+  /** Returns a cache-aside on the method's cache. The application must run with Paddock. */
+  public CacheAside<String, byte[]> newCacheAside() {
+    return context.getBean(CacheAsideFactory.class).create(cache());
+  }
+
+  /** Returns a template that reads the cache's values under their full Redis keys. */
+  public RedisTemplate<String, byte[]> newTemplate() {
+    RedisTemplate<String, byte[]> template = new RedisTemplate<>();
+    template.setConnectionFactory(context.getBean(RedisConnectionFactory.class));
+    template.setKeySerializer(RedisSerializer.string());
+    template.afterPropertiesSet();
+    return template;
   }
 
   @Override

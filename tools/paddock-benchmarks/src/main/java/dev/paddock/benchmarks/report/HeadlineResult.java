@@ -29,6 +29,10 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
           new HeadlineResult(Rows.SPRING_LOADS, "Spring: loads when 200 callers miss one key"),
           new HeadlineResult(Rows.SPRING_HIT_16, "Spring: hits, 16 threads"),
+          new HeadlineResult(Rows.VIRTUAL_HIT, "Spring: hits on virtual threads"),
+          new HeadlineResult(Rows.VIRTUAL_MISS, "Spring: misses on virtual threads"),
+          new HeadlineResult(Rows.PAGE_VS_CALLS, "Spring: a page of 50 keys, against 50 calls"),
+          new HeadlineResult(Rows.PAGE_VS_MGET, "Spring: a page of 50 keys, against MGET"),
           new HeadlineResult(Rows.NEAR_HIT, "Spring with a near cache: hits, 16 threads"),
           new HeadlineResult(
               Rows.UNTRACKED_NEAR_HIT, "Spring with a near cache: hits without tracking"),

@@ -165,6 +165,14 @@ public final class Rows {
       registerRow(Benchmark.SPRING_NEAR, "hit, 5 kB of JSON", "/s", null);
   public static final Row NEAR_MIX =
       registerRow(Benchmark.SPRING_NEAR, "CPU-bound, kept warm", "/s", ratioAtLeast(1.1));
+  public static final Row PAGE_VS_CALLS =
+      registerRow(Benchmark.SPRING_PAGE, "warm page, vs 50 calls", "/s", ratioAtLeast(5));
+  public static final Row PAGE_VS_MGET =
+      registerRow(Benchmark.SPRING_PAGE, "warm page, vs MGET", "us", ratioAtMost(1.5));
+
+  public static final Row VIRTUAL_HIT = registerRow(Benchmark.SPRING_VIRTUAL, "hit", "/s", null);
+  public static final Row VIRTUAL_MISS = registerRow(Benchmark.SPRING_VIRTUAL, "miss", "/s", null);
+
   public static final Row OBSERVED_HIT =
       registerRow(Benchmark.SPRING_OBSERVE, "hit, observe", "/s", ratioAtLeast(0.95));
   public static final Row UNPROTECTED_HIT =

@@ -261,6 +261,15 @@ final class BenchmarkIT {
     }
   }
 
+  @Tag("full")
+  @Test
+  void springPageAndVirtualThreadBenchmarks_reportRatios() {
+    JsonNode report = measure(EnumSet.of(Benchmark.SPRING_PAGE, Benchmark.SPRING_VIRTUAL));
+
+    assertThat(report.get("lines").values())
+        .allSatisfy(line -> assertThat(line.get("ratio").asDouble()).isPositive().isFinite());
+  }
+
   @Test
   void springMixBenchmark_runsOnAWarmCache_andMeasuresEveryWorkload() {
     JsonNode report = measure(EnumSet.of(Benchmark.SPRING_MIX));
