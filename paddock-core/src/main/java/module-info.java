@@ -31,6 +31,8 @@ module dev.paddock.core {
       dev.paddock.testkit;
   exports dev.paddock.internal.adopt.miss to
       dev.paddock.spring.boot;
+  exports dev.paddock.internal.job to
+      dev.paddock.spring.boot;
   exports dev.paddock.internal.lease to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.loader to

@@ -30,6 +30,9 @@ public final class StoredForm {
   /** The prefix of all of Paddock's keys, except those of cached values. */
   public static final String KEYS = "pdk:";
 
+  /** The prefix of the keys of cron jobs' records, which are strings. They share a cluster slot. */
+  public static final String JOB_KEYS = "pdk:lease:{cron-job}:";
+
   private static final Pattern LOCK_KEY =
       Pattern.compile("pdk:lease:\\{[0-9a-z]+}(?::(.*))?", Pattern.DOTALL);
   private static final Pattern FENCE_KEY =

@@ -1,0 +1,198 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.job;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
+
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What all instances know about one cron job: its last run, its next tick and its current problem.
+ * A record is immutable. It is stored as lines of {@code field=value}, and a field that this
+ * version does not know is kept. {@code docs/internals/backends.md} describes the fields.
+ */
+public final class JobRecord {
+  /** The state of a job's last run. */
+  public enum Outcome {
+    /** No run has been seen yet. */
+    NEW,
+    /** A tick was claimed by an instance that wrote no record, such as an older version. */
+    UNKNOWN,
+    RUNNING,
+    SUCCEEDED,
+    FAILED,
+    ABANDONED
+  }
+
+  /** Why a job needs attention, until one of its runs succeeds. */
+  public enum Problem {
+    ABANDONED,
+    MISSED,
+    FAILED
+  }
+
+  private static final List<String> TIMES =
+      List.of("tick", "start", "alive", "end", "lastSuccess", "owed");
+
+  static final JobRecord EMPTY = new JobRecord(new TreeMap<>());
+
+  private final SortedMap<String, String> fields;
+
+  private JobRecord(SortedMap<String, String> fields) {
+    this.fields = fields;
+  }
+
+  /** Parses a stored record. Returns empty if the text is not one. */
+  public static Optional<JobRecord> parse(String text) {
+    SortedMap<String, String> fields = new TreeMap<>();
+    text.lines()
+        .map(line -> line.split("=", 2))
+        .filter(pair -> pair.length == 2)
+        .forEach(pair -> fields.put(pair[0], pair[1]));
+    if (!fields.keySet().containsAll(List.of("lock", "job", "schedule", "outcome", "next"))) {
+      return Optional.empty();
+    }
+    JobRecord record = new JobRecord(fields);
+    try {
+      TIMES.forEach(record::time);
+      var _ = record.next();
+      var _ = record.outcome();
+      var _ = record.problem();
+      var _ = record.token();
+      return Optional.of(record);
+    } catch (DateTimeException | IllegalArgumentException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the name of the job's lock, including any prefix. */
+  public String lock() {
+    return required("lock");
+  }
+
+  /** Returns the job's name, which is {@code bean.method}. */
+  public String job() {
+    return required("job");
+  }
+
+  /** Returns the cron expressions and their zones, as text. */
+  public String schedule() {
+    return required("schedule");
+  }
+
+  public Outcome outcome() {
+    return Outcome.valueOf(required("outcome").toUpperCase(Locale.ROOT));
+  }
+
+  public @Nullable Problem problem() {
+    String problem = fields.get("problem");
+    return problem == null ? null : Problem.valueOf(problem.toUpperCase(Locale.ROOT));
+  }
+
+  /** Returns the tick that the last run claimed. A manual call claims none. */
+  public @Nullable Instant tick() {
+    return time("tick");
+  }
+
+  public @Nullable Instant start() {
+    return time("start");
+  }
+
+  /** Returns when a run that has not ended last showed that it is alive. */
+  public @Nullable Instant alive() {
+    return time("alive");
+  }
+
+  public @Nullable Instant end() {
+    return time("end");
+  }
+
+  /** Returns the label of the instance that started the last run. */
+  public @Nullable String holder() {
+    return fields.get("holder");
+  }
+
+  /** Returns the store's fencing token of the last run, or 0. */
+  public long token() {
+    return Long.parseLong(fields.getOrDefault("token", "0"));
+  }
+
+  /** Returns whether the last run caught up on a missed or abandoned tick. */
+  public boolean isCatchUp() {
+    return fields.containsKey("catchUp");
+  }
+
+  /** Returns the first tick that no run has covered, and that has not been reported as missed. */
+  public Instant next() {
+    return Instant.parse(required("next"));
+  }
+
+  /** Returns when the last successful run ended. */
+  public @Nullable Instant lastSuccess() {
+    return time("lastSuccess");
+  }
+
+  /** Returns the reported tick that may still be caught up. */
+  @Nullable Instant owed() {
+    return time("owed");
+  }
+
+  /** Describes the runs that a later run replaced before they had ended, oldest first. */
+  List<String> unfinished() {
+    String runs = fields.get("unfinished");
+    return runs == null ? List.of() : List.of(runs.split("\t"));
+  }
+
+  JobRecord withUnfinished(List<String> runs) {
+    return with("unfinished", runs.isEmpty() ? null : String.join("\t", runs));
+  }
+
+  /** Returns a copy with a field set, or without that field if the value is null. */
+  JobRecord with(String field, @Nullable Object value) {
+    SortedMap<String, String> copy = new TreeMap<>(fields);
+    switch (value) {
+      case null -> copy.remove(field);
+      case Enum<?> constant -> copy.put(field, constant.name().toLowerCase(Locale.ROOT));
+      case Instant time -> copy.put(field, time.truncatedTo(ChronoUnit.MILLIS).toString());
+      default -> copy.put(field, value.toString().replaceAll("[\r\n]", " "));
+    }
+    return new JobRecord(copy);
+  }
+
+  private String required(String field) {
+    return requireNonNull(fields.get(field), field);
+  }
+
+  private @Nullable Instant time(String field) {
+    String time = fields.get(field);
+    return time == null ? null : Instant.parse(time);
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof JobRecord record && fields.equals(record.fields);
+  }
+
+  @Override
+  public int hashCode() {
+    return fields.hashCode();
+  }
+
+  /** Returns the stored form. */
+  @Override
+  public String toString() {
+    return fields.entrySet().stream().map(Map.Entry::toString).collect(joining("\n"));
+  }
+}

@@ -1,0 +1,9 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+/** The record of each cron job's last run, and the check that reports and catches up on it. */
+@NullMarked
+package dev.paddock.internal.job;
+
+import org.jspecify.annotations.NullMarked;
