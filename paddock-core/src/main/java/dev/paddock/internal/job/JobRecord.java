@@ -44,7 +44,7 @@ public final class JobRecord {
   }
 
   private static final List<String> TIMES =
-      List.of("tick", "start", "alive", "end", "lastSuccess", "owed");
+      List.of("tick", "start", "alive", "end", "lastSuccess", "owed", "gapFirst", "gapLast");
 
   static final JobRecord EMPTY = new JobRecord(new TreeMap<>());
 
@@ -71,7 +71,8 @@ public final class JobRecord {
       var _ = record.outcome();
       var _ = record.problem();
       var _ = record.token();
-      return Optional.of(record);
+      boolean lacksStart = record.outcome() == Outcome.RUNNING && record.start() == null;
+      return lacksStart ? Optional.empty() : Optional.of(record);
     } catch (DateTimeException | IllegalArgumentException e) {
       return Optional.empty();
     }
@@ -157,6 +158,37 @@ public final class JobRecord {
 
   JobRecord withUnfinished(List<String> runs) {
     return with("unfinished", runs.isEmpty() ? null : String.join("\t", runs));
+  }
+
+  JobRecord withoutUnfinished(String run) {
+    return withUnfinished(unfinished().stream().filter(other -> !other.equals(run)).toList());
+  }
+
+  String describeRun() {
+    return describeRun(start(), holder());
+  }
+
+  static String describeRun(@Nullable Instant start, @Nullable String holder) {
+    return (start + " on " + holder).replaceAll("\\s", " ");
+  }
+
+  /** Returns the overdue ticks before the last run, until a check has judged them. */
+  Finding.@Nullable Missed gap() {
+    Instant first = time("gapFirst");
+    Instant last = time("gapLast");
+    return first == null || last == null ? null : new Finding.Missed(first, last);
+  }
+
+  JobRecord withGap(Finding.@Nullable Missed gap) {
+    return with("gapFirst", gap == null ? null : gap.first())
+        .with("gapLast", gap == null ? null : gap.last());
+  }
+
+  /** Returns a copy with a new outcome, and nothing else about the last run but its token. */
+  JobRecord withoutRun(Outcome outcome) {
+    SortedMap<String, String> copy = new TreeMap<>(fields);
+    List.of("tick", "catchUp", "start", "alive", "end", "holder", "owed").forEach(copy::remove);
+    return new JobRecord(copy).with("outcome", outcome);
   }
 
   /** Returns a copy with a field set, or without that field if the value is null. */

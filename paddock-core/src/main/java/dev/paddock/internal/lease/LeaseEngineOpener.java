@@ -26,7 +26,7 @@ import java.util.function.Function;
  * and timeout. Thread-safe.
  */
 public final class LeaseEngineOpener {
-  private final Environment env;
+  final Environment env;
   private final RetryingStoreOpener<LeaseEngine> opener;
 
   /** Opens the store. With {@code startWithoutStore}, a failure is retried in the background. */
@@ -53,6 +53,10 @@ public final class LeaseEngineOpener {
     } else {
       opener.openNow();
     }
+  }
+
+  @Nullable LeaseEngine openedEngine() {
+    return opener.openedStore();
   }
 
   public LeaseEngine engine(String name) {

@@ -6,11 +6,13 @@ package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseOptions;
+import dev.paddock.internal.async.FutureErrors;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One instance's claim to run a cron job for one tick, which is a time at which the job is due.
@@ -37,6 +39,7 @@ public final class TickClaim {
 
   private final UnaryOperator<String> recordName;
   private final Supplier<Duration> untilNextTick;
+  private final @Nullable Supplier<CompletableFuture<Boolean>> isStillOwed;
   private volatile State state = State.UNCLAIMED;
 
   /**
@@ -47,8 +50,28 @@ public final class TickClaim {
    * @param untilNextTick the time that is left by this instance's clock; may be negative
    */
   public TickClaim(UnaryOperator<String> recordName, Supplier<Duration> untilNextTick) {
+    this(recordName, untilNextTick, null);
+  }
+
+  private TickClaim(
+      UnaryOperator<String> recordName,
+      Supplier<Duration> untilNextTick,
+      @Nullable Supplier<CompletableFuture<Boolean>> isStillOwed) {
     this.recordName = recordName;
     this.untilNextTick = untilNextTick;
+    this.isStillOwed = isStillOwed;
+  }
+
+  /**
+   * Creates the claim of a catch-up, which is skipped if the store fails.
+   *
+   * @param isStillOwed is asked under the job's lock, because the call may have waited for long
+   */
+  public static TickClaim forCatchUp(
+      String recordName,
+      Supplier<Duration> untilNextTick,
+      Supplier<CompletableFuture<Boolean>> isStillOwed) {
+    return new TickClaim(_ -> recordName, untilNextTick, isStillOwed);
   }
 
   /** Returns how long it is until the next tick, or zero if that has come. */
@@ -71,14 +94,20 @@ public final class TickClaim {
       return CompletableFuture.completedFuture(Optional.of(jobLease));
     }
     String name = recordName.apply(jobLease.name());
-    return acquireRecord(held.engine(), name)
+    return (isStillOwed == null ? CompletableFuture.completedFuture(true) : isStillOwed.get())
+        .thenCompose(owed ->
+            owed
+                ? acquireRecord(held.engine(), name)
+                : CompletableFuture.completedFuture(Optional.<Lease>empty()))
         .handle((record, error) -> {
-          if (error != null) {
+          if (error != null && isStillOwed != null) {
+            return false;
+          } else if (error != null) {
             state = State.RECORD_FAILED;
             // A slow log must not stop the renewals on this thread.
             String warning = "A late instance may repeat " + name + ": cannot record its run";
             held.completionExecutor()
-                .execute(() -> LOGGER.log(System.Logger.Level.WARNING, warning, error));
+                .execute(() -> LOGGER.log(System.Logger.Level.WARNING, warning, FutureErrors.unwrap(error)));
           } else if (record.isPresent()) {
             state = State.RECORDED;
             ((HeldLease) record.get()).releaseUnreported();

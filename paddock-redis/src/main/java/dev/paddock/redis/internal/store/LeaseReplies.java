@@ -108,6 +108,11 @@ final class LeaseReplies {
         reply.get(5).length == 0 ? null : new String(reply.get(5), UTF_8));
   }
 
+  static String decodeJobRecord(List<byte[]> reply) throws MalformedReply {
+    requireLength(reply, STATUS_AND_TIME_FIELD_COUNT + 1);
+    return new String(reply.getLast(), UTF_8);
+  }
+
   private enum ExtensionStatus {
     EXTENDED,
     LOST

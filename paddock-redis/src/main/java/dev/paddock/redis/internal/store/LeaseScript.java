@@ -10,6 +10,7 @@ enum LeaseScript {
   LEASE_RELEASE,
   LEASE_INSPECT,
   LEASE_EXPIRE,
+  JOB_RECORD,
   REDLOCK_RESTORE;
 
   // ScriptText is effectively immutable.

@@ -4,17 +4,182 @@
  */
 package dev.paddock.spring.boot.internal.job;
 
+import dev.paddock.LeaseLock;
+import dev.paddock.internal.job.CronJob;
+import dev.paddock.internal.job.Firing;
+import dev.paddock.internal.job.JobWatch;
+import dev.paddock.internal.lease.JobStore;
+import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.internal.Beans;
+import dev.paddock.spring.boot.internal.Logs;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.event.ApplicationContextEvent;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.ContextRefreshedEvent;
+import org.springframework.core.Ordered;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.config.TaskSchedulerRouter;
 
-/** The cron jobs that this application watches. Thread-safe. */
-public final class WatchedJobs {
+/**
+ * Watches the cron jobs that Spring schedules in this context, from just before their schedules
+ * start until the context begins to close. Thread-safe.
+ */
+public final class WatchedJobs
+    implements ApplicationListener<ApplicationContextEvent>, Ordered, DisposableBean {
+  public static final String BEAN_NAME = "paddockWatchedJobs";
+  private static final Log log = Logs.of(Leased.class);
+
+  private final ConfigurableListableBeanFactory beans;
+  private final Supplier<LeaseLock> lock;
+  private final TaskSchedulerRouter scheduler = new TaskSchedulerRouter();
+  private final Map<String, ScheduledJob> watched = new ConcurrentSkipListMap<>();
+  private final List<ScheduledJob> waiting = new ArrayList<>();
+  private final List<Consumer<Supplier<JobStatus>>> listeners = new ArrayList<>();
+  private boolean started;
+  private boolean closed;
+  private boolean warnedOfStore;
+
+  public WatchedJobs(ConfigurableListableBeanFactory beans, Supplier<LeaseLock> lock) {
+    this.beans = beans;
+    this.lock = lock;
+    scheduler.setBeanFactory(beans);
+  }
+
   /** Returns the jobs, sorted by {@link JobStatus#job}. Sends no command. */
   public List<JobStatus> statuses() {
-    return List.of();
+    return watched.values().stream().map(ScheduledJob::status).toList();
   }
 
   /** Calls the listener once for each job, now or when its watch begins, with its live status. */
-  public void forEachJob(Consumer<Supplier<JobStatus>> listener) {}
+  public synchronized void forEachJob(Consumer<Supplier<JobStatus>> listener) {
+    listeners.add(listener);
+    watched.keySet().forEach(name -> listener.accept(statusOf(name)));
+  }
+
+  private Supplier<JobStatus> statusOf(String name) {
+    return () -> Objects.requireNonNull(watched.get(name)).status();
+  }
+
+  /** Adds a job. It replaces one with the same name, whose bean has been created anew. */
+  public void add(ScheduledJob job) {
+    synchronized (this) {
+      if (!started) {
+        waiting.add(job);
+        return;
+      }
+    }
+    watch(job);
+  }
+
+  @Override
+  public int getOrder() {
+    return Ordered.HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  public void onApplicationEvent(ApplicationContextEvent event) {
+    if (!(event.getApplicationContext() instanceof ConfigurableApplicationContext context)
+        || !beans.equals(context.getBeanFactory())) {
+      return;
+    }
+    if (event instanceof ContextRefreshedEvent) {
+      takeWaiting().forEach(this::watch);
+    } else if (event instanceof ContextClosedEvent) {
+      stop();
+    }
+  }
+
+  private synchronized List<ScheduledJob> takeWaiting() {
+    started = true;
+    List<ScheduledJob> jobs = List.copyOf(waiting);
+    waiting.clear();
+    return jobs;
+  }
+
+  /** Looks up beans outside this object's monitor, because Spring has locks of its own. */
+  private void watch(ScheduledJob job) {
+    CronJob declared = tasksOf(job).findAny().isEmpty() ? null : job.declaration.get();
+    if (declared != null) {
+      JobStore.of(lock.get()).ifPresent(store -> watch(job, declared, store));
+    }
+  }
+
+  private synchronized void watch(ScheduledJob job, CronJob declared, JobStore store) {
+    String kind = store.kindWithoutRecords();
+    if (kind != null) {
+      refuseOrWarn(declared, kind);
+    } else if (!closed) {
+      JobWatch watch =
+          new JobWatch(
+              declared,
+              store,
+              finding -> log.error(declared + " " + finding.describe()),
+              firing -> catchUp(job, firing));
+      ScheduledJob replaced = watched.put(job.name, job);
+      if (replaced == null) {
+        listeners.forEach(listener -> listener.accept(statusOf(job.name)));
+      } else {
+        stop(replaced);
+      }
+      job.watch = watch;
+      watch.start();
+    }
+  }
+
+  private void refuseOrWarn(CronJob job, String kind) {
+    String reason = "the lock store is " + kind + ", and only a single Redis or a Redis Cluster keeps a record of their runs";
+    if (job.catchUpWithin().isPositive()) {
+      throw new IllegalStateException(
+          job + " sets catchUpWithin, but jobs cannot catch up: " + reason + ". Remove the attribute.");
+    }
+    if (!warnedOfStore) {
+      warnedOfStore = true;
+      log.warn("Cron jobs are not watched for missed or abandoned runs: " + reason);
+    }
+  }
+
+  private Stream<ScheduledTask> tasksOf(ScheduledJob job) {
+    return Beans.existingSingletons(beans, ScheduledAnnotationBeanPostProcessor.class).stream()
+        .flatMap(processor -> processor.getScheduledTasks().stream())
+        .filter(job::isRunBy);
+  }
+
+  /** Runs nothing if the application has cancelled the job's schedule. */
+  private CompletableFuture<?> catchUp(ScheduledJob job, Firing firing) {
+    return tasksOf(job).anyMatch(task -> task.nextExecution() != null)
+        ? job.catchUpOn(scheduler, firing)
+        : CompletableFuture.completedFuture(false);
+  }
+
+  private synchronized void stop() {
+    closed = true;
+    watched.values().forEach(WatchedJobs::stop);
+  }
+
+  private static void stop(ScheduledJob job) {
+    JobWatch watch = job.watch;
+    if (watch != null) {
+      watch.stop();
+    }
+  }
+
+  @Override
+  public void destroy() {
+    stop();
+    scheduler.destroy();
+  }
 }

@@ -1,0 +1,141 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.job;
+
+import dev.paddock.Lease;
+import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.job.JobRecord.Outcome;
+import dev.paddock.internal.lease.JobStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes one job's record, and adds this process's runs to it. Every write replaces only
+ * the text that it was based on, so writes may be late, repeated or concurrent. Thread-safe.
+ */
+final class JobRecorder {
+  private static final System.Logger LOGGER = System.getLogger("dev.paddock");
+  private static final Duration KEPT_AFTER_NEXT_TICK = Duration.ofDays(35);
+  private static final int MAX_ENDED_RUNS = 8;
+  private static final int MAX_ATTEMPTS = 5;
+
+  /** The store's text, and its record. That is a new one if the text is missing or damaged. */
+  record Stored(String text, JobRecord record, boolean exists) {}
+
+  private final CronJob job;
+  private final JobStore store;
+  private final String name;
+  private final List<JobRun> runs = new CopyOnWriteArrayList<>();
+  private final AtomicBoolean warned = new AtomicBoolean();
+  private volatile String lastText = "";
+
+  JobRecorder(CronJob job, JobStore store) {
+    this.job = job;
+    this.store = store;
+    this.name = job.lock() + "@" + job.name();
+  }
+
+  Instant now() {
+    return Instant.ofEpochMilli(store.environment().wallMillis());
+  }
+
+  @Nullable JobRecord lastSeen() {
+    return JobRecord.parse(lastText).orElse(null);
+  }
+
+  JobRun addRun(Lease lease, @Nullable Firing firing) {
+    List<JobRun> ended = runs.stream().filter(JobRun::hasEnded).toList();
+    runs.removeAll(ended.subList(0, Math.max(0, ended.size() - MAX_ENDED_RUNS)));
+    JobRun run = new JobRun(job, store.tokenOf(lease), store.holderOf(lease), firing, now());
+    runs.add(run);
+    return run;
+  }
+
+  CompletableFuture<Stored> read() {
+    return store.read(name).thenApply(this::see);
+  }
+
+  /** Reads the record, and writes to it only if it lacks anything about this process's runs. */
+  CompletableFuture<Stored> refresh() {
+    return read()
+        .thenCompose(stored ->
+            withRuns(stored.record()).equals(stored.record())
+                ? CompletableFuture.completedFuture(stored)
+                : writeRuns());
+  }
+
+  CompletableFuture<Stored> writeRuns() {
+    return writeRuns(parse(lastText), MAX_ATTEMPTS);
+  }
+
+  private CompletableFuture<Stored> writeRuns(Stored expected, int attempts) {
+    JobRecord record = withRuns(expected.record());
+    return replace(expected, record)
+        .thenCompose(replaced ->
+            replaced || attempts == 1
+                ? CompletableFuture.completedFuture(parse(lastText))
+                : writeRuns(parse(lastText), attempts - 1));
+  }
+
+  private JobRecord withRuns(JobRecord record) {
+    Instant now = now();
+    for (JobRun run : runs) {
+      record = run.addTo(record, now);
+    }
+    return record;
+  }
+
+  /** Writes a record, and returns false if another write came first. */
+  CompletableFuture<Boolean> replace(Stored expected, JobRecord record) {
+    Instant now = now();
+    Duration ttl = Duration.between(now, CronJob.later(now, record.next())).plus(KEPT_AFTER_NEXT_TICK);
+    String text = record.toString();
+    return store
+        .exchange(name, expected.text(), text, ttl.toMillis())
+        .thenApply(found -> {
+          warned.set(false);
+          // A client that reconnects may send a write again, which then finds its own text.
+          boolean replaced = found.equals(expected.text()) || found.equals(text);
+          var _ = see(replaced ? text : found);
+          return replaced;
+        });
+  }
+
+  private Stored see(String text) {
+    lastText = text;
+    Stored stored = parse(text);
+    runs.forEach(run -> run.noteStored(stored.record()));
+    return stored;
+  }
+
+  private Stored parse(String text) {
+    return JobRecord.parse(text)
+        .map(record -> new Stored(text, record, true))
+        .orElseGet(() -> new Stored(text, newRecord(), false));
+  }
+
+  private JobRecord newRecord() {
+    return JobRecord.EMPTY
+        .with("lock", job.lock())
+        .with("job", job.name())
+        .with("schedule", job.schedule())
+        .with("outcome", Outcome.NEW)
+        .with("next", job.firstTickFreeAfter(now()));
+  }
+
+  /** Warns once, until a write succeeds again. */
+  void warnOf(Throwable error) {
+    if (!warned.getAndSet(true)) {
+      String message =
+          job + " still runs, but its record cannot be kept up: " + FutureErrors.unwrap(error);
+      store.executor().execute(() -> LOGGER.log(System.Logger.Level.WARNING, message));
+    }
+  }
+}

@@ -1,0 +1,119 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.internal.job;
+
+import static dev.paddock.internal.job.CronJob.later;
+
+import dev.paddock.internal.job.JobRecord.Outcome;
+import dev.paddock.internal.job.JobRecord.Problem;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** One run of a cron job in this process, and what it adds to the job's record. Thread-safe. */
+final class JobRun {
+  private static final int MAX_UNFINISHED = 16;
+
+  private final CronJob job;
+  private final long token;
+  private final String holder;
+  private final @Nullable Firing firing;
+  private final Instant start;
+  private Outcome outcome = Outcome.RUNNING;
+  private @Nullable Instant end;
+
+  /** Whether the store has had this run's end, or a later run. */
+  private boolean stored;
+
+  JobRun(CronJob job, long token, String holder, @Nullable Firing firing, Instant start) {
+    this.job = job;
+    this.token = token;
+    this.holder = holder;
+    this.firing = firing;
+    this.start = start;
+  }
+
+  synchronized void end(boolean failed, Instant now) {
+    outcome = failed ? Outcome.FAILED : Outcome.SUCCEEDED;
+    end = now;
+  }
+
+  synchronized boolean hasEnded() {
+    return end != null;
+  }
+
+  synchronized void noteStored(JobRecord record) {
+    stored |= end != null && record.token() >= token && !isOpenIn(record);
+  }
+
+  private boolean isOpenIn(JobRecord record) {
+    return record.token() == token && record.end() == null;
+  }
+
+  /**
+   * Adds this run to a record. Repeating that changes nothing once the run has ended, so it also
+   * repairs a record from which Redis has lost the last writes.
+   */
+  synchronized JobRecord addTo(JobRecord record, Instant now) {
+    String self = JobRecord.describeRun(start, holder);
+    JobRecord result = record.withoutUnfinished(self);
+    if (end != null && outcome == Outcome.SUCCEEDED) {
+      Instant other = record.lastSuccess();
+      result = result.with("lastSuccess", other == null ? end : later(end, other));
+    }
+    boolean lacksThisRun = record.token() < token || isOpenIn(record);
+    // A record without a run was made after a stored run, which must not turn its next tick back.
+    if (!lacksThisRun || (stored && record.start() == null)) {
+      return result;
+    }
+    if (record.token() < token) {
+      result = keepFindings(result);
+    }
+    Instant busyUntil = later(end == null ? now : end, start.plus(job.minimumHold()));
+    return result
+        .withoutRun(outcome)
+        .with("schedule", job.schedule())
+        .with("token", token)
+        .with("holder", holder)
+        .with("tick", firing == null ? null : firing.tick())
+        .with("catchUp", firing != null && firing.isCatchUp() ? true : null)
+        .with("start", start)
+        .with("alive", end == null ? now : null)
+        .with("end", end)
+        .with("next", job.firstTickFreeAfter(busyUntil))
+        .with("problem", problemAfter(record));
+  }
+
+  private @Nullable Problem problemAfter(JobRecord record) {
+    return switch (outcome) {
+      case SUCCEEDED -> null;
+      case FAILED -> Problem.FAILED;
+      default -> record.problem();
+    };
+  }
+
+  /** Leaves for the check what it could have found in the record that this run replaces. */
+  private JobRecord keepFindings(JobRecord replaced) {
+    if (replaced.outcome() == Outcome.RUNNING) {
+      List<String> runs = new ArrayList<>(replaced.unfinished());
+      runs.add(replaced.describeRun());
+      return runs.size() > MAX_UNFINISHED ? replaced : replaced.withUnfinished(runs);
+    }
+    Instant first = replaced.next();
+    if (!replaced.schedule().equals(job.schedule()) || first.isAfter(job.missedUpTo(start))) {
+      return replaced;
+    }
+    Instant ownTick = firing == null ? job.latestTick(first, start) : firing.tick();
+    if (!ownTick.isAfter(first)) {
+      return replaced;
+    }
+    Finding.Missed earlier = replaced.gap();
+    return replaced.withGap(
+        new Finding.Missed(
+            earlier == null ? first : earlier.first(),
+            job.latestTick(first, ownTick.minusMillis(1))));
+  }
+}

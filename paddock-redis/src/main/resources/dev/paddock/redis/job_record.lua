@@ -1,0 +1,18 @@
+-- JOB_RECORD: Reads the record of a cron job, and may replace it.
+--
+-- KEYS[1]    The record, which is a string with a TTL. The script does not interpret it.
+-- ARGV[1]    Only for a write: the text that the record must have, or empty if it must not exist.
+-- ARGV[2]    Only for a write: the new text.
+-- ARGV[3]    Only for a write: the new TTL in ms, without leading zeros.
+-- Reply      FOUND, the server time, and the text that the record had before, which may be empty.
+-- Invariant  A write that is based on an outdated text changes nothing.
+
+--#include lease_common.lua
+
+local expected, replacement, ttl_digits = ARGV[1], ARGV[2], ARGV[3]
+
+local found = read('GET', KEYS[1]) or ''
+if found == expected then
+  write('SET', KEYS[1], replacement, 'PX', ttl_digits)
+end
+return {'FOUND', now_digits(), found}
