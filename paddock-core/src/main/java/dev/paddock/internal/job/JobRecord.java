@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What all instances know about one cron job: its last run, its next tick and its current problem.
  * A record is immutable. It is stored as lines of {@code field=value}, and a field that this
- * version does not know is kept. {@code docs/internals/backends.md} describes the fields.
+ * version does not know is kept. {@code docs/internals/protocol.md} describes the fields.
  */
 public final class JobRecord {
   /** The state of a job's last run. */

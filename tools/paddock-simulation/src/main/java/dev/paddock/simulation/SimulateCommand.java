@@ -96,7 +96,7 @@ public final class SimulateCommand implements Callable<Integer> {
       description =
           "Only one kind: cache, lease, redlock, bulk, options, tags, mixed, adopted, claims,"
               + " eviction, replay, outbox, changes, limit, traffic, deletes, updates, permits,"
-              + " jobs, staleness.")
+              + " jobs, staleness, cron.")
   private @Nullable String world;
 
   @Option(

@@ -10,7 +10,7 @@ import static dev.paddock.simulation.mutation.Mutation.REDIS;
 import dev.paddock.simulation.plan.WorldType;
 import java.util.List;
 
-/** Deliberate bugs in how jobs outlast an outage of Redis, and in how they claim their ticks. */
+/** Deliberate bugs in how jobs outlast an outage of Redis, claim their ticks, and are watched. */
 final class JobMutations {
   private static final String ACQUIRE_FILE = REDIS + "lease_acquire.lua";
   private static final String RETENTION_FILE = REDIS + "lease_retention.lua";
@@ -20,6 +20,10 @@ final class JobMutations {
 
   private static Mutation of(String name, String what, String file, String... fromAndTo) {
     return Mutation.of(name, what, file, WorldType.JOBS, fromAndTo);
+  }
+
+  private static Mutation ofWatch(String name, String what, String type, String... fromAndTo) {
+    return Mutation.of(name, what, ENGINE + "job/" + type + ".java", WorldType.CRON, fromAndTo);
   }
 
   static List<Mutation> all() {
@@ -107,6 +111,14 @@ final class JobMutations {
             "the record of a tick is released immediately",
             TICK_FILE,
             ".holdAtLeast(hold)",
-            ""));
+            ""),
+        ofWatch("missed-unreported", "a missed tick is not reported", "JobCheck", "report(new Missed(first, last));", ""),
+        ofWatch("gap-unreported", "a starting run hides the ticks that were missed before it", "JobCheck", "report(gap);", ""),
+        ofWatch("dead-run-replaced", "a starting run hides a dead one", "JobRun", "runs.add(replaced.describeRun());", ""),
+        ofWatch("no-sign-of-life", "a running job neither refreshes its record nor repeats a write", "JobWatch", ".refresh()", ".read()"),
+        ofWatch("believed-at-once", "one check is enough for a report", "JobWatch", "CHECKS_TO_CONFIRM = 4", "CHECKS_TO_CONFIRM = 1"),
+        ofWatch("tick-lease-unread", "a tick that the last release ran counts as missed", "JobWatch", "token != 0 && claimed.add(tick)", "false"),
+        ofWatch("catch-up-repeats", "an abandoned catch-up is caught up again", "JobCheck", "record.isCatchUp() ? null : record.tick()", "record.tick()"),
+        ofWatch("catch-up-outdated", "a catch-up that has waited does not read the record again", "JobWatch", "tick.equals(record.owed()) && isOwed(record)", "true"));
   }
 }

@@ -69,7 +69,9 @@ public enum WorldType {
   /** Jobs under a lock, through outages of Redis or of a store with sessions. */
   JOBS,
   /** Like {@link #TRAFFIC}, with writes whose outcome is compared with plain Spring's. */
-  STALENESS;
+  STALENESS,
+  /** A cron job and its watch, for half an hour in which instances die. See {@code CronWorld}. */
+  CRON;
 
   public String label() {
     return name().toLowerCase(Locale.ROOT);

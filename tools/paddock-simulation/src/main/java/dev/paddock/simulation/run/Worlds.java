@@ -11,6 +11,7 @@ import dev.paddock.simulation.fleet.FleetWorld;
 import dev.paddock.simulation.fleet.InvalidationWorld;
 import dev.paddock.simulation.fleet.LimitWorld;
 import dev.paddock.simulation.fleet.OutboxWorld;
+import dev.paddock.simulation.lock.CronWorld;
 import dev.paddock.simulation.lock.JobWorld;
 import dev.paddock.simulation.lock.LeaseWorld;
 import dev.paddock.simulation.plan.Plan;
@@ -44,6 +45,7 @@ public final class Worlds {
       case LEASE -> LeaseWorld.single(seed, planFilter, traced);
       case REDLOCK -> LeaseWorld.redlock(seed, planFilter, traced);
       case JOBS -> JobWorld.of(seed, planFilter, traced);
+      case CRON -> CronWorld.of(seed, planFilter, traced);
     };
   }
 

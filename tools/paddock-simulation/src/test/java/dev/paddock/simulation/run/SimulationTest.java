@@ -42,7 +42,7 @@ final class SimulationTest {
   private static int cost(WorldType kind) {
     return switch (kind) {
       case PERMITS -> 7;
-      case LIMIT, DELETES, UPDATES, STALENESS -> 5;
+      case LIMIT, DELETES, UPDATES, STALENESS, CRON -> 5;
       case TRAFFIC -> 3;
       case EVICTION, REPLAY, OUTBOX, CHANGES -> 2;
       default -> 1;
@@ -189,7 +189,7 @@ final class SimulationTest {
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
-      names = {"TRAFFIC", "DELETES", "UPDATES", "PERMITS", "JOBS", "STALENESS"})
+      names = {"TRAFFIC", "DELETES", "UPDATES", "PERMITS", "JOBS", "STALENESS", "CRON"})
   void simulation_hundredSeeds_injectEveryKindOfFault(WorldType kind) {
     Simulator simulator = new Simulator(List.of(kind));
 
