@@ -135,10 +135,13 @@ final class JobCheck {
       }
     }
     Missed gap = record.gap();
-    if (gap != null && !claimed.contains(gap.first()) && !claimed.contains(gap.last())) {
+    if (gap != null && (claimed.contains(gap.first()) || claimed.contains(gap.last()))) {
+      record = record.withGap(null);
+    } else if (gap != null && record.unfinished().isEmpty()) {
+      // Until now, an unfinished run could have turned out to cover the gap.
       report(gap);
+      record = record.withGap(null);
     }
-    record = record.withGap(null);
   }
 
   private void report(Finding finding) {

@@ -62,13 +62,21 @@ final class JobRecorder {
     return store.read(name).thenApply(this::see);
   }
 
-  /** Reads the record, and writes to it only if it lacks anything about this process's runs. */
+  /**
+   * Reads the record, and adds this process's runs. It also rewrites a record that may need a
+   * report, because the silence of other instances proves nothing while the store refuses writes.
+   */
   CompletableFuture<Stored> refresh() {
     return read()
         .thenCompose(stored ->
-            withRuns(stored.record()).equals(stored.record())
-                ? CompletableFuture.completedFuture(stored)
-                : writeRuns());
+            isAtRest(stored.record()) ? CompletableFuture.completedFuture(stored) : writeRuns());
+  }
+
+  private boolean isAtRest(JobRecord record) {
+    return record.outcome() != Outcome.RUNNING
+        && record.unfinished().isEmpty()
+        && record.next().isAfter(now())
+        && withRuns(record).equals(record);
   }
 
   CompletableFuture<Stored> writeRuns() {

@@ -58,8 +58,12 @@ final class JobRun {
    * repairs a record from which Redis has lost the last writes.
    */
   synchronized JobRecord addTo(JobRecord record, Instant now) {
-    String self = JobRecord.describeRun(start, holder);
-    JobRecord result = record.withoutUnfinished(self);
+    Instant next = job.firstTickFreeAfter(later(end == null ? now : end, start.plus(job.minimumHold())));
+    JobRecord result = record.withoutUnfinished(JobRecord.describeRun(start, holder));
+    Finding.Missed gap = record.gap();
+    if (gap != null && !start.isAfter(gap.first()) && next.isAfter(gap.first())) {
+      result = result.withGap(next.isAfter(gap.last()) ? null : new Finding.Missed(next, gap.last()));
+    }
     if (end != null && outcome == Outcome.SUCCEEDED) {
       Instant other = record.lastSuccess();
       result = result.with("lastSuccess", other == null ? end : later(end, other));
@@ -70,9 +74,8 @@ final class JobRun {
       return result;
     }
     if (record.token() < token) {
-      result = keepFindings(result);
+      result = keepGap(keepUnfinished(result));
     }
-    Instant busyUntil = later(end == null ? now : end, start.plus(job.minimumHold()));
     return result
         .withoutRun(outcome)
         .with("schedule", job.schedule())
@@ -83,7 +86,7 @@ final class JobRun {
         .with("start", start)
         .with("alive", end == null ? now : null)
         .with("end", end)
-        .with("next", job.firstTickFreeAfter(busyUntil))
+        .with("next", next)
         .with("problem", problemAfter(record));
   }
 
@@ -95,13 +98,17 @@ final class JobRun {
     };
   }
 
-  /** Leaves for the check what it could have found in the record that this run replaces. */
-  private JobRecord keepFindings(JobRecord replaced) {
-    if (replaced.outcome() == Outcome.RUNNING) {
-      List<String> runs = new ArrayList<>(replaced.unfinished());
+  /** Leaves a run without an end to the check, because its instance may still write that. */
+  private static JobRecord keepUnfinished(JobRecord replaced) {
+    List<String> runs = new ArrayList<>(replaced.unfinished());
+    if (replaced.outcome() == Outcome.RUNNING && runs.size() < MAX_UNFINISHED) {
       runs.add(replaced.describeRun());
-      return runs.size() > MAX_UNFINISHED ? replaced : replaced.withUnfinished(runs);
     }
+    return replaced.withUnfinished(runs);
+  }
+
+  /** Leaves the overdue ticks before this run to the check, which looks for their leases. */
+  private JobRecord keepGap(JobRecord replaced) {
     Instant first = replaced.next();
     if (!replaced.schedule().equals(job.schedule()) || first.isAfter(job.missedUpTo(start))) {
       return replaced;

@@ -59,9 +59,6 @@ public final class JobWatch {
   private volatile boolean stopped;
   private volatile Environment.Timer timer = () -> {};
 
-  /** Keeps a store that refuses writes from causing the same report again and again. */
-  private volatile @Nullable Stored lastReported;
-
   /** How many checks in a row have seen each of the record's signs. Checks never overlap. */
   private volatile Map<String, Integer> sightings = Map.of();
 
@@ -228,8 +225,7 @@ public final class JobWatch {
         .replace(stored, marked)
         .whenCompleteAsync(
             (saved, error) -> {
-              if ((error != null || saved) && !findings.isEmpty() && !stored.equals(lastReported)) {
-                lastReported = stored;
+              if (error != null || saved) {
                 findings.forEach(reporter);
               }
             },

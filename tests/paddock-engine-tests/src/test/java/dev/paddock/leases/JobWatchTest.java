@@ -344,13 +344,19 @@ final class JobWatchTest {
   }
 
   @Test
-  void storeThatRefusesWrites_causesOneReportForEachInstance() {
-    var _ = new Instance();
+  void runThatEndsWhileRedisRefusesWrites_isNotReported() {
+    startThree();
+    Instance holder = new Instance();
+    advanceTo(ZERO);
+    Running run = holder.run(TICK);
     fleet.redis.setOutOfMemory(true);
+    run.end(false);
 
+    advanceTo(ofMinutes(10));
+    fleet.redis.setOutOfMemory(false);
     advanceTo(ofMinutes(20));
 
-    assertThat(findings).hasSize(1);
+    assertThat(findings).isEmpty();
   }
 
   @Test

@@ -51,6 +51,7 @@ public final class CronWorld extends World {
   private static final int PROCESSES = 3;
   private static final long PLAN_MICROS = 1_500_000_000L;
   private static final Duration COMMAND_TIMEOUT = Duration.ofMillis(400);
+  private static final Duration LONGEST_FAULT = Duration.ofMinutes(7);
   private static final Duration LONGEST_RUN = Duration.ofMinutes(7);
   private static final StoreKey RECORD_KEY = StoreKey.of(StoredForm.JOB_KEYS + "lock@job");
   private static final Kind[] FAULTS = {
@@ -93,15 +94,15 @@ public final class CronWorld extends World {
     for (int faults = random.nextInt(1, 8); faults > 0; faults--) {
       Kind kind = FAULTS[random.nextInt(FAULTS.length)];
       long atMicros = random.nextLong(PLAN_MICROS);
-      long spanMicros = random.nextLong(random.nextBoolean() ? 20_000_000 : 400_000_000);
+      long spanMicros = random.nextLong(random.nextBoolean() ? 20_000 : LONGEST_FAULT.toMillis()) * 1_000;
       int first = Plan.affectsServer(kind) ? 0 : random.nextInt(PROCESSES);
       int targets = kind == Kind.KILL && random.nextBoolean() ? PROCESSES : 1;
       for (int i = 0; i < targets; i++) {
         plan = plan.with(atMicros, kind, (first + i) % PROCESSES, random.nextInt(1_000), spanMicros);
       }
     }
-    // This step only marks the end of the faults.
-    plan = plan.with(PLAN_MICROS + 400_000_000, Kind.RUN, 0, 0, 0);
+    // The faults end with the last step.
+    plan = plan.with(PLAN_MICROS, Kind.RUN, 0, 0, 0);
     return new CronWorld(seed, planFilter.apply(plan), random, traced);
   }
 
@@ -251,6 +252,8 @@ public final class CronWorld extends World {
 
   @Override
   protected void runFinalChecks() {
+    // The instances that were killed last may still be down.
+    runUntil(LONGEST_FAULT, () -> false);
     Instant faultsEnd = now();
     // A dead run's minimum hold delays its report, and that of the ticks which follow it.
     runUntil(job.minimumHold().plusMinutes(6), () -> false);

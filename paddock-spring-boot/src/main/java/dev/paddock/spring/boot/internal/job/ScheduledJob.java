@@ -75,14 +75,13 @@ public final class ScheduledJob {
 
   /** Compares names, because a task does not reveal its method in any other way. */
   boolean isRunBy(ScheduledTask task) {
+    String suffix = "." + method.getName();
     String runs = task.getTask().toString();
+    // A reactive method's task has the proxy's class name.
     return task.getTask() instanceof CronTask
-        && runs.endsWith("." + method.getName())
-        && (runs.equals(nameOf(method)) || runs.equals(nameOf(invocableMethod())));
-  }
-
-  private static String nameOf(Method method) {
-    return method.getDeclaringClass().getName() + "." + method.getName();
+        && runs.endsWith(suffix)
+        && (runs.equals(bean.getClass().getName() + suffix)
+            || runs.equals(invocableMethod().getDeclaringClass().getName() + suffix));
   }
 
   private Method invocableMethod() {
