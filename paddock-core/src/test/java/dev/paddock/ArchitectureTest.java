@@ -327,7 +327,7 @@ final class ArchitectureTest {
         .layer("store")
         .definedBy(base + ".store")
         .layer("lease")
-        .definedBy(base + ".lease")
+        .definedBy(base + ".lease", base + ".job")
         .layer("base")
         .definedBy(
             base,

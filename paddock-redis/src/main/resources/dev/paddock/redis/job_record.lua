@@ -1,6 +1,6 @@
 -- JOB_RECORD: Reads the record of a cron job, and may replace it.
 --
--- KEYS[1]    The record, which is a string with a TTL. The script does not interpret it.
+-- KEYS[1]    The record, which is a string with a TTL. The helpers call this key lease_key.
 -- ARGV[1]    Only for a write: the text that the record must have, or empty if it must not exist.
 -- ARGV[2]    Only for a write: the new text.
 -- ARGV[3]    Only for a write: the new TTL in ms, without leading zeros.
@@ -11,8 +11,8 @@
 
 local expected, replacement, ttl_digits = ARGV[1], ARGV[2], ARGV[3]
 
-local found = read('GET', KEYS[1]) or ''
+local found = read('GET', lease_key) or ''
 if found == expected then
-  write('SET', KEYS[1], replacement, 'PX', ttl_digits)
+  write('SET', lease_key, replacement, 'PX', ttl_digits)
 end
 return {'FOUND', now_digits(), found}

@@ -117,8 +117,9 @@ final class JobCheck {
                     .with("token", Math.max(lockToken, record.token()))
                     .with("next", job.firstTickFreeAfter(now)));
     Instant first = record.next();
-    if (record.start() == null && lockToken != 0 && lockToken == record.token()) {
-      // The holder may be a run of an older version, which covers the ticks that it makes skip.
+    // An older version's run covers the ticks that it makes skip. With a wait time, it claims none.
+    boolean mayBeOlderRun = lockToken == record.token() || job.waitTime().isPositive();
+    if (record.start() == null && lockToken != 0 && mayBeOlderRun) {
       record = record.with("next", job.firstTickFreeAfter(now.plus(UNSEEN_TIME)));
     } else if (unchanged && !first.isAfter(job.missedUpTo(now))) {
       Instant last = job.latestTick(first, job.missedUpTo(now));

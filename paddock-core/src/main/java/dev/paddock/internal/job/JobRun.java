@@ -17,16 +17,17 @@ import org.jspecify.annotations.Nullable;
 final class JobRun {
   private static final int MAX_UNFINISHED = 16;
 
+  private record State(Outcome outcome, @Nullable Instant end) {}
+
   private final CronJob job;
   private final long token;
   private final String holder;
   private final @Nullable Firing firing;
   private final Instant start;
-  private Outcome outcome = Outcome.RUNNING;
-  private @Nullable Instant end;
+  private volatile State state = new State(Outcome.RUNNING, null);
 
   /** Whether the store has had this run's end, or a later run. */
-  private boolean stored;
+  private volatile boolean stored;
 
   JobRun(CronJob job, long token, String holder, @Nullable Firing firing, Instant start) {
     this.job = job;
@@ -36,28 +37,32 @@ final class JobRun {
     this.start = start;
   }
 
-  synchronized void end(boolean failed, Instant now) {
-    outcome = failed ? Outcome.FAILED : Outcome.SUCCEEDED;
-    end = now;
+  void end(boolean failed, Instant now) {
+    state = new State(failed ? Outcome.FAILED : Outcome.SUCCEEDED, now);
   }
 
-  synchronized boolean hasEnded() {
-    return end != null;
+  boolean hasEnded() {
+    return state.end() != null;
   }
 
-  synchronized void noteStored(JobRecord record) {
-    stored |= end != null && record.token() >= token && !isOpenIn(record);
+  void noteStored(JobRecord record) {
+    if (hasEnded() && !isMissingFrom(record)) {
+      stored = true;
+    }
   }
 
-  private boolean isOpenIn(JobRecord record) {
-    return record.token() == token && record.end() == null;
+  private boolean isMissingFrom(JobRecord record) {
+    return record.token() < token || (record.token() == token && record.end() == null);
   }
 
   /**
    * Adds this run to a record. Repeating that changes nothing once the run has ended, so it also
    * repairs a record from which Redis has lost the last writes.
    */
-  synchronized JobRecord addTo(JobRecord record, Instant now) {
+  JobRecord addTo(JobRecord record, Instant now) {
+    State current = state;
+    Outcome outcome = current.outcome();
+    Instant end = current.end();
     Instant next = job.firstTickFreeAfter(later(end == null ? now : end, start.plus(job.minimumHold())));
     JobRecord result = record.withoutUnfinished(JobRecord.describeRun(start, holder));
     Finding.Missed gap = record.gap();
@@ -68,9 +73,8 @@ final class JobRun {
       Instant other = record.lastSuccess();
       result = result.with("lastSuccess", other == null ? end : later(end, other));
     }
-    boolean lacksThisRun = record.token() < token || isOpenIn(record);
     // A record without a run was made after a stored run, which must not turn its next tick back.
-    if (!lacksThisRun || (stored && record.start() == null)) {
+    if (!isMissingFrom(record) || (stored && record.start() == null)) {
       return result;
     }
     if (record.token() < token) {
@@ -87,10 +91,10 @@ final class JobRun {
         .with("alive", end == null ? now : null)
         .with("end", end)
         .with("next", next)
-        .with("problem", problemAfter(record));
+        .with("problem", problemAfter(outcome, record));
   }
 
-  private @Nullable Problem problemAfter(JobRecord record) {
+  private static @Nullable Problem problemAfter(Outcome outcome, JobRecord record) {
     return switch (outcome) {
       case SUCCEEDED -> null;
       case FAILED -> Problem.FAILED;

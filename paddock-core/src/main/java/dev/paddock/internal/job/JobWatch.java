@@ -60,7 +60,7 @@ public final class JobWatch {
   private volatile Environment.Timer timer = () -> {};
 
   /** How many checks in a row have seen each of the record's signs. Checks never overlap. */
-  private volatile Map<String, Integer> sightings = Map.of();
+  private volatile Map<String, Integer> sightings = Collections.emptyMap();
 
   /**
    * Creates a watch that has not started.
@@ -166,7 +166,7 @@ public final class JobWatch {
             .thenComposeAsync(this::inspectAndJudge, store.executor())
             .whenComplete((done, error) -> {
               if (error != null) {
-                sightings = Map.of();
+                sightings = Collections.emptyMap();
               }
               if (!stopped) {
                 warnOf(error);

@@ -38,7 +38,9 @@ enum Format {
   /** Values stored by field because their JSON omits a null number, from cb09775. */
   OMITTED_NULLS,
   /** Locks whose holder Redis remembers beyond the end of the lease. */
-  REMEMBERED_HOLDERS;
+  REMEMBERED_HOLDERS,
+  /** The records of cron jobs. */
+  JOB_RECORDS;
 
   Path file(String name) {
     return Path.of("src/test/resources/formats", fileName(this), name);

@@ -230,6 +230,18 @@ final class JobWatchTest {
   }
 
   @Test
+  void waitingJob_whoseRunOnTheLastReleaseClaimsNoTick_reportsNothing() {
+    waitTime = ofSeconds(10);
+    startThree();
+    advanceTo(ZERO);
+    fleet.node("old").acquire("lock", OPTIONS);
+
+    advanceTo(ofMinutes(10));
+
+    assertThat(findings).isEmpty();
+  }
+
+  @Test
   void tickSkippedForAnotherJobsRun_isReported() {
     startThree();
     advanceTo(ofSeconds(-1));

@@ -196,6 +196,10 @@ public final class CronWorld extends World {
       CronRules.Run run = rules.onStart(process, machine, lease, firing, recorded != null, now());
       long longest = random.nextInt(3) == 0 ? LONGEST_RUN.toMillis() : 20_000;
       Duration work = Duration.ofMillis(random.nextLong(longest));
+      if (firing.isCatchUp() && random.nextInt(3) == 0 && scheduler.now() < PLAN_MICROS * 1_000) {
+        // Random kills would rarely hit a catch-up.
+        after(work.dividedBy(2)).thenRun(this::crash);
+      }
       return (recorded == null ? completedFuture(true) : recorded.recorded)
           .thenCompose(_ -> after(work))
           .thenCompose(_ -> {
@@ -205,6 +209,11 @@ public final class CronWorld extends World {
                 lease.releaseAfter(firing.claim().holdInPlaceOfRecord()));
           })
           .thenApply(_ -> true);
+    }
+
+    void crash() {
+      mayInjectFault(new Step(0, 0, Kind.KILL, process, 0, 0));
+      kill(process);
     }
 
     CompletableFuture<Boolean> after(Duration delay) {

@@ -68,6 +68,10 @@ public final class ScheduledJob {
     return current == null ? null : current.begin(lease, firing);
   }
 
+  boolean belongsTo(String beanName) {
+    return name.equals(beanName + "." + method.getName());
+  }
+
   JobStatus status() {
     JobWatch current = watch;
     return new JobStatus(leasedName, name, current == null ? null : current.record());

@@ -16,13 +16,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -47,9 +51,8 @@ public final class WatchedJobs
   private final Supplier<LeaseLock> lock;
   private final TaskSchedulerRouter scheduler = new TaskSchedulerRouter();
   private final Map<String, ScheduledJob> watched = new ConcurrentSkipListMap<>();
-  private final List<ScheduledJob> waiting = new ArrayList<>();
+  private final Queue<ScheduledJob> waiting = new ConcurrentLinkedQueue<>();
   private final List<Consumer<Supplier<JobStatus>>> listeners = new ArrayList<>();
-  private boolean started;
   private boolean closed;
   private boolean warnedOfStore;
 
@@ -76,13 +79,7 @@ public final class WatchedJobs
 
   /** Adds a job. It replaces one with the same name, whose bean has been created anew. */
   public void add(ScheduledJob job) {
-    synchronized (this) {
-      if (!started) {
-        waiting.add(job);
-        return;
-      }
-    }
-    watch(job);
+    waiting.add(job);
   }
 
   @Override
@@ -97,17 +94,28 @@ public final class WatchedJobs
       return;
     }
     if (event instanceof ContextRefreshedEvent) {
-      takeWaiting().forEach(this::watch);
+      beans.addBeanPostProcessor(new LateBeans());
+      watchWaiting(_ -> true);
     } else if (event instanceof ContextClosedEvent) {
       stop();
     }
   }
 
-  private synchronized List<ScheduledJob> takeWaiting() {
-    started = true;
-    List<ScheduledJob> jobs = List.copyOf(waiting);
-    waiting.clear();
-    return jobs;
+  private void watchWaiting(Predicate<ScheduledJob> isReady) {
+    for (ScheduledJob job : waiting) {
+      if (isReady.test(job) && waiting.remove(job)) {
+        watch(job);
+      }
+    }
+  }
+
+  /** Runs after all other post-processors, so Spring has scheduled a lazy bean's jobs by then. */
+  private final class LateBeans implements BeanPostProcessor {
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+      watchWaiting(job -> job.belongsTo(name));
+      return bean;
+    }
   }
 
   /** Looks up beans outside this object's monitor, because Spring has locks of its own. */
