@@ -37,7 +37,9 @@ public sealed interface Finding {
     @Override
     public String describe() {
       return "was missed: no instance started it for "
-          + (first.equals(last) ? "its tick at " + first : "its ticks from " + first + " to " + last);
+          + (first.equals(last)
+              ? "its tick at " + first
+              : "its ticks from " + first + " to " + last);
     }
   }
 }

@@ -94,7 +94,8 @@ final class JobCheck {
     Instant covered = job.latestTick(start, record.next().minusMillis(1));
     Instant own = record.isCatchUp() ? null : record.tick();
     boolean coversLaterTick = covered.isAfter(start) && !covered.equals(record.tick());
-    record = record.with("outcome", Outcome.ABANDONED).with("owed", coversLaterTick ? covered : own);
+    record =
+        record.with("outcome", Outcome.ABANDONED).with("owed", coversLaterTick ? covered : own);
   }
 
   private void judgeNextTick(long lockToken, Set<Instant> claimed, boolean unchanged) {

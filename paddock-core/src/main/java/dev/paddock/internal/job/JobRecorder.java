@@ -103,7 +103,8 @@ final class JobRecorder {
   /** Writes a record, and returns false if another write came first. */
   CompletableFuture<Boolean> replace(Stored expected, JobRecord record) {
     Instant now = now();
-    Duration ttl = Duration.between(now, CronJob.later(now, record.next())).plus(KEPT_AFTER_NEXT_TICK);
+    Duration ttl =
+        Duration.between(now, CronJob.later(now, record.next())).plus(KEPT_AFTER_NEXT_TICK);
     String text = record.toString();
     return store
         .exchange(name, expected.text(), text, ttl.toMillis())

@@ -63,11 +63,13 @@ final class JobRun {
     State current = state;
     Outcome outcome = current.outcome();
     Instant end = current.end();
-    Instant next = job.firstTickFreeAfter(later(end == null ? now : end, start.plus(job.minimumHold())));
+    Instant next =
+        job.firstTickFreeAfter(later(end == null ? now : end, start.plus(job.minimumHold())));
     JobRecord result = record.withoutUnfinished(JobRecord.describeRun(start, holder));
     Finding.Missed gap = record.gap();
     if (gap != null && !start.isAfter(gap.first()) && next.isAfter(gap.first())) {
-      result = result.withGap(next.isAfter(gap.last()) ? null : new Finding.Missed(next, gap.last()));
+      result =
+          result.withGap(next.isAfter(gap.last()) ? null : new Finding.Missed(next, gap.last()));
     }
     if (end != null && outcome == Outcome.SUCCEEDED) {
       Instant other = record.lastSuccess();

@@ -194,7 +194,9 @@ public final class JobWatch {
         .thenComposeAsync(
             lockToken -> {
               JobRecord judged =
-                  stored.exists() ? check.judge(lockToken, claimed) : record.with("token", lockToken);
+                  stored.exists()
+                      ? check.judge(lockToken, claimed)
+                      : record.with("token", lockToken);
               return save(stored, judged, check.findings)
                   .thenAccept(saved -> {
                     if (saved && lockToken == 0 && isOwed(judged)) {
@@ -251,7 +253,8 @@ public final class JobWatch {
     }
     String lease = job.tickLease().apply(tick + (tick.equals(record.tick()) ? "@again" : ""));
     // As for any tick, the lease lasts until the next one, but for at most a day.
-    Instant expiry = Collections.min(List.of(job.nextTick().apply(tick), tick.plus(Duration.ofDays(1))));
+    Instant expiry =
+        Collections.min(List.of(job.nextTick().apply(tick), tick.plus(Duration.ofDays(1))));
     TickClaim claim =
         TickClaim.forCatchUp(
             lease,

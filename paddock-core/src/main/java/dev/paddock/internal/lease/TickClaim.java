@@ -107,7 +107,8 @@ public final class TickClaim {
             // A slow log must not stop the renewals on this thread.
             String warning = "A late instance may repeat " + name + ": cannot record its run";
             held.completionExecutor()
-                .execute(() -> LOGGER.log(System.Logger.Level.WARNING, warning, FutureErrors.unwrap(error)));
+                .execute(() ->
+                    LOGGER.log(System.Logger.Level.WARNING, warning, FutureErrors.unwrap(error)));
           } else if (record.isPresent()) {
             state = State.RECORDED;
             ((HeldLease) record.get()).releaseUnreported();

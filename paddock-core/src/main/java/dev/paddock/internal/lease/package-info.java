@@ -18,8 +18,8 @@
  *   <li>{@code CompletionExecutor} completes the public futures, and {@code DirectLeaseOps}
  *       bypasses it for blocking callers.
  *   <li>{@code LeaseScope} lets a nested call find the lease of the work around it.
- *   <li>{@code TickClaim} lets one instance run each tick of a cron job, and {@code JobStore}
- *       gives the package {@code job} access to the store.
+ *   <li>{@code TickClaim} lets one instance run each tick of a cron job, and {@code JobStore} gives
+ *       the package {@code job} access to the store.
  * </ul>
  *
  * <p>A released lease is handed directly to the next waiter in this process. An ordinary release

@@ -37,7 +37,8 @@ final class JobGoldenFilesTest {
     Duration limit = Duration.ofSeconds(1);
     LeaseStore store =
         env.await(
-            RedisLeaseStore.openAsync(redis.connect("app", env), env, new StoreOptions(limit, limit)),
+            RedisLeaseStore.openAsync(
+                redis.connect("app", env), env, new StoreOptions(limit, limit)),
             limit);
     return LeaseLock.newBuilder().holder("host:1").store((_, _) -> store).environment(env).build();
   }
@@ -86,7 +87,8 @@ final class JobGoldenFilesTest {
     assertThat(watch.record()).isNotNull();
     assertThat(watch.record())
         .extracting(JobRecord::outcome, JobRecord::problem, JobRecord::end, JobRecord::lastSuccess)
-        .containsExactly(JobRecord.Outcome.SUCCEEDED, JobRecord.Problem.MISSED, at("01:00:00"), at("01:00:00"));
+        .containsExactly(
+            JobRecord.Outcome.SUCCEEDED, JobRecord.Problem.MISSED, at("01:00:00"), at("01:00:00"));
   }
 
   @Test

@@ -101,7 +101,8 @@ final class JobWatchTest {
           .tryAcquireAsync("lock", OPTIONS)
           .thenCompose(lease -> lease.map(firing.claim()::claim).orElse(completedFuture(lease)))
           .thenAccept(lease ->
-              lease.ifPresent(held -> catchUps.add(new Running(this, held, watch.begin(held, firing)))));
+              lease.ifPresent(
+                  held -> catchUps.add(new Running(this, held, watch.begin(held, firing)))));
     }
 
     Running run(Instant tick) {

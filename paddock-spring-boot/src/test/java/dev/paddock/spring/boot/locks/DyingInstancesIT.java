@@ -89,7 +89,8 @@ final class DyingInstancesIT {
   }
 
   private static String cron(Instant tick) {
-    return DateTimeFormatter.ofPattern("s m H '* * *'", Locale.ROOT).format(tick.atZone(ZoneOffset.UTC));
+    return DateTimeFormatter.ofPattern("s m H '* * *'", Locale.ROOT)
+        .format(tick.atZone(ZoneOffset.UTC));
   }
 
   private void start(int count) throws IOException {
@@ -112,13 +113,19 @@ final class DyingInstancesIT {
   }
 
   private List<String> lines(String text) throws IOException {
-    return Files.readAllLines(folder.resolve("log")).stream().filter(line -> line.contains(text)).toList();
+    return Files.readAllLines(folder.resolve("log")).stream()
+        .filter(line -> line.contains(text))
+        .toList();
   }
 
   @Test
   void stopAcrossATickAndKillDuringARun_areReported_andCaughtUpOnce() throws Exception {
     start(3);
-    await().atMost(STARTUP).until(() -> redis.console().command("KEYS", "*@jobs.*") instanceof List<?> keys && keys.size() == 3);
+    await()
+        .atMost(STARTUP)
+        .until(() ->
+            redis.console().command("KEYS", "*@jobs.*") instanceof List<?> keys
+                && keys.size() == 3);
     for (Process process : processes) {
       process.destroy();
       process.waitFor();
@@ -141,10 +148,18 @@ final class DyingInstancesIT {
     // Give each instance another check, in which it could repeat a job.
     Thread.sleep(Duration.ofSeconds(35));
 
-    assertThat(lines("")).filteredOn(line -> line.startsWith("ran ")).containsExactlyInAnyOrder("ran stopped", "ran killed");
-    assertThat(lines("The job jobs.killed with")).singleElement().asString().contains("ERROR", "was abandoned");
+    assertThat(lines(""))
+        .filteredOn(line -> line.startsWith("ran "))
+        .containsExactlyInAnyOrder("ran stopped", "ran killed");
+    assertThat(lines("The job jobs.killed with"))
+        .singleElement()
+        .asString()
+        .contains("ERROR", "was abandoned");
     for (String job : List.of("stopped", "reported")) {
-      assertThat(lines("The job jobs." + job + " with")).singleElement().asString().contains("ERROR", "was missed", stoppedTick.toString());
+      assertThat(lines("The job jobs." + job + " with"))
+          .singleElement()
+          .asString()
+          .contains("ERROR", "was missed", stoppedTick.toString());
     }
   }
 }

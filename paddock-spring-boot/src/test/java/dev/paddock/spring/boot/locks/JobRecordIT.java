@@ -75,7 +75,7 @@ final class JobRecordIT {
     }
   }
 
-  @Tag("ci")
+  @Tag("full")
   @Test
   void recordThatCannotBeWritten_warnsOnce_andTheJobRuns() {
     try (RedisServerProcess redis = RedisServerProcess.start();
@@ -100,8 +100,7 @@ final class JobRecordIT {
               "spring.data.redis.cluster.nodes=127.0.0.1:" + cluster.nodes().getFirst().port())
           .run(context ->
               assertRunIsRecorded(
-                  context.getBean(Report.class),
-                  cluster.masterOf(KEY.getBytes(UTF_8)).console()));
+                  context.getBean(Report.class), cluster.masterOf(KEY.getBytes(UTF_8)).console()));
     }
   }
 }

@@ -53,9 +53,9 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
-import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import reactor.core.publisher.Mono;
 
 /** Tests which jobs Spring has watched, and how they catch up. Checks follow each other quickly. */
@@ -317,7 +317,8 @@ final class WatchedJobsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {WithoutCron.class, WithKey.class, InTurn.class, Reactive.class, TooLong.class})
+  @ValueSource(
+      classes = {WithoutCron.class, WithKey.class, InTurn.class, Reactive.class, TooLong.class})
   void catchUpThatCannotWork_failsTheStartup(Class<?> job) {
     assertThatThrownBy(() -> start(job)).hasStackTraceContaining("write(): catchUpWithin ");
   }

@@ -172,7 +172,10 @@ final class CronRules {
     switch (finding) {
       case Abandoned(String description) -> {
         Run run =
-            runs.stream().filter(each -> each.description.equals(description)).findAny().orElseThrow();
+            runs.stream()
+                .filter(each -> each.description.equals(description))
+                .findAny()
+                .orElseThrow();
         run.reported = true;
         if (run.endStored || !(run.machine.isDead() || run.wasCutOff)) {
           world.reportViolation(Invariant.I55, "the job " + finding.describe());
@@ -190,9 +193,9 @@ final class CronRules {
   /** Returns whether the tick has a run that the watch could know of. */
   private boolean wasDone(Instant tick) {
     return runs.stream()
-        .filter(Run::isKnown)
-        .filter(run -> run.start.isAfter(lastFlush) && (run.endStored || !run.machine.isDead()))
-        .anyMatch(run -> run.covers(tick, SLACK.negated()))
+            .filter(Run::isKnown)
+            .filter(run -> run.start.isAfter(lastFlush) && (run.endStored || !run.machine.isDead()))
+            .anyMatch(run -> run.covers(tick, SLACK.negated()))
         || runs.stream()
             .anyMatch(run ->
                 !run.isWatched
@@ -224,7 +227,9 @@ final class CronRules {
   /** A run that has lost its lock to a later run leaves the record, even while it is alive. */
   private boolean isHidden(Run run) {
     return lastFlush.isAfter(run.start)
-        || runs.stream().anyMatch(later -> later.token > run.token && run.stop != null && later.start.isBefore(run.stop));
+        || runs.stream()
+            .anyMatch(later ->
+                later.token > run.token && run.stop != null && later.start.isBefore(run.stop));
   }
 
   private boolean isAccountedFor(Instant tick) {

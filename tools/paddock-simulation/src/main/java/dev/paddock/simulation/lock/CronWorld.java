@@ -55,8 +55,19 @@ public final class CronWorld extends World {
   private static final Duration LONGEST_RUN = Duration.ofMinutes(7);
   private static final StoreKey RECORD_KEY = StoreKey.of(StoredForm.JOB_KEYS + "lock@job");
   private static final Kind[] FAULTS = {
-    Kind.KILL, Kind.KILL, Kind.KILL, Kind.KILL, Kind.SERVER_DOWN, Kind.SERVER_DOWN, Kind.READONLY,
-    Kind.OOM, Kind.PARTITION, Kind.ONE_WAY, Kind.FREEZE, Kind.FLUSHALL, Kind.SCRIPT_FLUSH
+    Kind.KILL,
+    Kind.KILL,
+    Kind.KILL,
+    Kind.KILL,
+    Kind.SERVER_DOWN,
+    Kind.SERVER_DOWN,
+    Kind.READONLY,
+    Kind.OOM,
+    Kind.PARTITION,
+    Kind.ONE_WAY,
+    Kind.FREEZE,
+    Kind.FLUSHALL,
+    Kind.SCRIPT_FLUSH
   };
 
   private final long periodMillis = new long[] {45_000, 240_000, 600_000}[random.nextInt(3)];
@@ -94,11 +105,13 @@ public final class CronWorld extends World {
     for (int faults = random.nextInt(1, 8); faults > 0; faults--) {
       Kind kind = FAULTS[random.nextInt(FAULTS.length)];
       long atMicros = random.nextLong(PLAN_MICROS);
-      long spanMicros = random.nextLong(random.nextBoolean() ? 20_000 : LONGEST_FAULT.toMillis()) * 1_000;
+      long spanMicros =
+          random.nextLong(random.nextBoolean() ? 20_000 : LONGEST_FAULT.toMillis()) * 1_000;
       int first = Plan.affectsServer(kind) ? 0 : random.nextInt(PROCESSES);
       int targets = kind == Kind.KILL && random.nextBoolean() ? PROCESSES : 1;
       for (int i = 0; i < targets; i++) {
-        plan = plan.with(atMicros, kind, (first + i) % PROCESSES, random.nextInt(1_000), spanMicros);
+        plan =
+            plan.with(atMicros, kind, (first + i) % PROCESSES, random.nextInt(1_000), spanMicros);
       }
     }
     // The faults end with the last step.
@@ -186,8 +199,8 @@ public final class CronWorld extends World {
               lease.isPresent()
                   ? firing.claim().claim(lease.get())
                   : completedFuture(Optional.<Lease>empty()))
-          .thenCompose(lease ->
-              lease.isPresent() ? run(lease.get(), firing) : completedFuture(false));
+          .thenCompose(
+              lease -> lease.isPresent() ? run(lease.get(), firing) : completedFuture(false));
     }
 
     CompletableFuture<Boolean> run(Lease lease, Firing firing) {
@@ -234,7 +247,9 @@ public final class CronWorld extends World {
 
               @Override
               protected void check(
-                  RedisRequest request, @Nullable Object reply, @Nullable RedisReplyException error) {
+                  RedisRequest request,
+                  @Nullable Object reply,
+                  @Nullable RedisReplyException error) {
                 if (request.script() != null) {
                   KeyState record = servers.getFirst().state(RECORD_KEY);
                   rules.afterScript(request, record == null ? null : record.string());

@@ -112,14 +112,61 @@ final class JobMutations {
             TICK_FILE,
             ".holdAtLeast(hold)",
             ""),
-        ofWatch("missed-unreported", "a missed tick is not reported", "JobCheck", "report(new Missed(first, last));", ""),
-        ofWatch("gap-unreported", "a starting run hides the ticks that were missed before it", "JobCheck", "report(gap);", ""),
-        ofWatch("dead-run-replaced", "a starting run hides a dead one", "JobRun", "runs.add(replaced.describeRun());", ""),
-        ofWatch("no-sign-of-life", "a running job neither refreshes its record nor repeats a write", "JobWatch", ".refresh()", ".read()"),
-        ofWatch("refused-writes-unnoticed", "a check does not try whether a running job could write", "JobRecorder", "record.outcome() != Outcome.RUNNING\n", "true\n", "&& record.next().isAfter(now())", ""),
-        ofWatch("believed-at-once", "one check is enough for a report", "JobWatch", "CHECKS_TO_CONFIRM = 4", "CHECKS_TO_CONFIRM = 1"),
-        ofWatch("tick-lease-unread", "a tick that the last release ran counts as missed", "JobWatch", "token != 0 && claimed.add(tick)", "false"),
-        ofWatch("catch-up-repeats", "an abandoned catch-up is caught up again", "JobCheck", "record.isCatchUp() ? null : record.tick()", "record.tick()"),
-        ofWatch("catch-up-outdated", "a catch-up that has waited does not read the record again", "JobWatch", "tick.equals(record.owed()) && isOwed(record)", "true"));
+        ofWatch(
+            "missed-unreported",
+            "a missed tick is not reported",
+            "JobCheck",
+            "report(new Missed(first, last));",
+            ""),
+        ofWatch(
+            "gap-unreported",
+            "a starting run hides the ticks that were missed before it",
+            "JobCheck",
+            "report(gap);",
+            ""),
+        ofWatch(
+            "dead-run-replaced",
+            "a starting run hides a dead one",
+            "JobRun",
+            "runs.add(replaced.describeRun());",
+            ""),
+        ofWatch(
+            "no-sign-of-life",
+            "a running job neither refreshes its record nor repeats a write",
+            "JobWatch",
+            ".refresh()",
+            ".read()"),
+        ofWatch(
+            "refused-writes-unnoticed",
+            "a check does not try whether a running job could write",
+            "JobRecorder",
+            "record.outcome() != Outcome.RUNNING\n",
+            "true\n",
+            "&& record.next().isAfter(now())",
+            ""),
+        ofWatch(
+            "believed-at-once",
+            "one check is enough for a report",
+            "JobWatch",
+            "CHECKS_TO_CONFIRM = 4",
+            "CHECKS_TO_CONFIRM = 1"),
+        ofWatch(
+            "tick-lease-unread",
+            "a tick that the last release ran counts as missed",
+            "JobWatch",
+            "token != 0 && claimed.add(tick)",
+            "false"),
+        ofWatch(
+            "catch-up-repeats",
+            "an abandoned catch-up is caught up again",
+            "JobCheck",
+            "record.isCatchUp() ? null : record.tick()",
+            "record.tick()"),
+        ofWatch(
+            "catch-up-outdated",
+            "a catch-up that has waited does not read the record again",
+            "JobWatch",
+            "tick.equals(record.owed()) && isOwed(record)",
+            "true"));
   }
 }

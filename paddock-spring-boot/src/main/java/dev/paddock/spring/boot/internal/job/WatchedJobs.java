@@ -149,10 +149,16 @@ public final class WatchedJobs
   }
 
   private void refuseOrWarn(CronJob job, String kind) {
-    String reason = "the lock store is " + kind + ", and only a single Redis or a Redis Cluster keeps a record of their runs";
+    String reason =
+        "the lock store is "
+            + kind
+            + ", and only a single Redis or a Redis Cluster keeps a record of their runs";
     if (job.catchUpWithin().isPositive()) {
       throw new IllegalStateException(
-          job + " sets catchUpWithin, but jobs cannot catch up: " + reason + ". Remove the attribute.");
+          job
+              + " sets catchUpWithin, but jobs cannot catch up: "
+              + reason
+              + ". Remove the attribute.");
     }
     if (!warnedOfStore) {
       warnedOfStore = true;
