@@ -13,8 +13,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -48,15 +48,15 @@ public final class JobRecord {
 
   static final JobRecord EMPTY = new JobRecord(new TreeMap<>());
 
-  private final SortedMap<String, String> fields;
+  private final NavigableMap<String, String> fields;
 
-  private JobRecord(SortedMap<String, String> fields) {
+  private JobRecord(NavigableMap<String, String> fields) {
     this.fields = fields;
   }
 
   /** Parses a stored record. Returns empty if the text is not one. */
   public static Optional<JobRecord> parse(String text) {
-    SortedMap<String, String> fields = new TreeMap<>();
+    NavigableMap<String, String> fields = new TreeMap<>();
     text.lines()
         .map(line -> line.split("=", 2))
         .filter(pair -> pair.length == 2)
@@ -186,14 +186,14 @@ public final class JobRecord {
 
   /** Returns a copy with a new outcome, and nothing else about the last run but its token. */
   JobRecord withoutRun(Outcome outcome) {
-    SortedMap<String, String> copy = new TreeMap<>(fields);
+    NavigableMap<String, String> copy = new TreeMap<>(fields);
     List.of("tick", "catchUp", "start", "alive", "end", "holder", "owed").forEach(copy::remove);
     return new JobRecord(copy).with("outcome", outcome);
   }
 
   /** Returns a copy with a field set, or without that field if the value is null. */
   JobRecord with(String field, @Nullable Object value) {
-    SortedMap<String, String> copy = new TreeMap<>(fields);
+    NavigableMap<String, String> copy = new TreeMap<>(fields);
     switch (value) {
       case null -> copy.remove(field);
       case Enum<?> constant -> copy.put(field, constant.name().toLowerCase(Locale.ROOT));

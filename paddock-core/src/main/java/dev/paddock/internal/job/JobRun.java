@@ -88,7 +88,7 @@ final class JobRun {
         .with("token", token)
         .with("holder", holder)
         .with("tick", firing == null ? null : firing.tick())
-        .with("catchUp", firing != null && firing.isCatchUp() ? true : null)
+        .with("catchUp", (firing != null && firing.isCatchUp()) ? true : null)
         .with("start", start)
         .with("alive", end == null ? now : null)
         .with("end", end)

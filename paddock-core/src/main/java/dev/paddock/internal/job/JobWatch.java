@@ -213,7 +213,9 @@ public final class JobWatch {
       counts.put(sign, Math.min(CHECKS_TO_CONFIRM, sightings.getOrDefault(sign, 0) + 1));
     }
     sightings = counts;
-    return signs.stream().filter(sign -> counts.get(sign) == CHECKS_TO_CONFIRM).collect(toSet());
+    return signs.stream()
+        .filter(sign -> counts.getOrDefault(sign, 0) == CHECKS_TO_CONFIRM)
+        .collect(toSet());
   }
 
   private CompletableFuture<Boolean> save(Stored stored, JobRecord judged, List<Finding> findings) {
