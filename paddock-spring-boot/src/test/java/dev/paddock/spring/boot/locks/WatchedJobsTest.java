@@ -209,8 +209,8 @@ final class WatchedJobsTest {
   }
 
   private void missTheTick() {
-    String record = "lock=shop:report\njob=job.write\nschedule=%s Z\noutcome=new\nnext=%s";
-    redis.command("SET", KEY, record.formatted(cron, tick));
+    String record = "lock=shop:report\njob=job.write\noutcome=new\nschedule=" + cron + " Z";
+    redis.command("SET", KEY, record + "\nnext=" + tick);
   }
 
   private void awaitChecks() {

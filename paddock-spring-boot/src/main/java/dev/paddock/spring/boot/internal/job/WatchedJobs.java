@@ -102,7 +102,7 @@ public final class WatchedJobs
   }
 
   private void watchWaiting(Predicate<ScheduledJob> isReady) {
-    for (ScheduledJob job : waiting) {
+    for (ScheduledJob job : List.copyOf(waiting)) {
       if (isReady.test(job) && waiting.remove(job)) {
         watch(job);
       }
