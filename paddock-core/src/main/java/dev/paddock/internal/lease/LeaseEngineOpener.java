@@ -20,13 +20,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens the store and then creates the {@link LeaseEngine}, which needs the store's lease limits
  * and timeout. Thread-safe.
  */
 public final class LeaseEngineOpener {
-  private final Environment env;
+  final Environment env;
   private final RetryingStoreOpener<LeaseEngine> opener;
 
   /** Opens the store. With {@code startWithoutStore}, a failure is retried in the background. */
@@ -53,6 +54,10 @@ public final class LeaseEngineOpener {
     } else {
       opener.openNow();
     }
+  }
+
+  @Nullable LeaseEngine openedEngine() {
+    return opener.openedStore();
   }
 
   public LeaseEngine engine(String name) {
