@@ -32,7 +32,8 @@ final class LeasedInterceptorTest {
             () -> null,
             PaddockProperties::new,
             new StaticListableBeanFactory().getBeanProvider(TaskDecorator.class),
-            new DefaultListableBeanFactory());
+            new DefaultListableBeanFactory(),
+            method -> {});
     Method send = Invoices.class.getMethod("send");
     assertThat(interceptor.matches(send, Invoices.class)).isTrue();
     assertThat(interceptor.matches(Invoices.class.getMethod("list"), Invoices.class)).isFalse();
