@@ -11,7 +11,7 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The meters of the locks that share a {@code lease} tag, or of all locks if tagging is off. */
+/** The meters of the locks that share a {@code lease} tag. */
 final class LeaseMeters {
   private static final String[] STORE_OPERATIONS = {
     "acquire", "extend", "release", MeterFactory.OTHER_TAG_VALUE

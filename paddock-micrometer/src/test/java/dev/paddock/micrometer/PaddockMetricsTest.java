@@ -21,6 +21,8 @@ import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,6 +33,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -80,7 +83,7 @@ final class PaddockMetricsTest {
     for (Meter meter : meters()) {
       StringBuilder id = new StringBuilder(meter.getId().getName());
       for (Tag tag : meter.getId().getTags()) {
-        if (!Set.of("cache", "cache.manager", "name").contains(tag.getKey())) {
+        if (!Set.of("cache", "cache.manager", "name", "lease").contains(tag.getKey())) {
           id.append(' ').append(tag.getKey()).append('=').append(tag.getValue());
         }
       }
@@ -408,6 +411,32 @@ final class PaddockMetricsTest {
         .forEach(values::add);
     assertThat(values).hasSize(PaddockMetrics.MAX_LEASE_TAG_VALUES);
     assertThat(count("paddock.lease.extended", "lease", "other")).isEqualTo(1 + 902);
+  }
+
+  @Test
+  void listenersWithAndWithoutLeaseTag_bothReachOnePrometheusRegistry() {
+    var prometheus = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+    prometheus.throwExceptionOnRegistrationFailure();
+
+    PaddockMetrics.of(prometheus).onEvent(new LeaseEvent.Extended("order:1", 1));
+    PaddockMetrics.newBuilder(prometheus)
+        .leaseTag(name -> name)
+        .build()
+        .registerLocks(List.of("report"));
+
+    assertThat(prometheus.scrape())
+        .contains("paddock_lease_extended_total{lease=\"other\"} 1.0")
+        .contains("paddock_lease_extended_total{lease=\"report\"} 0.0");
+    prometheus.close();
+  }
+
+  @Test
+  void registerLocks_withTooManyValues_keepsTheLimit() {
+    PaddockMetrics.of(registry)
+        .registerLocks(IntStream.range(0, 150).mapToObj(number -> "job" + number).toList());
+
+    assertThat(registry.get("paddock.lease.extended").counters())
+        .hasSize(PaddockMetrics.MAX_LEASE_TAG_VALUES);
   }
 
   @Test

@@ -5,16 +5,22 @@
 package dev.paddock.spring.boot.monitoring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
+import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.CacheKind;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
@@ -48,6 +54,14 @@ final class StartupMetersIT {
   static class Job {
     @Leased(value = "report", whenHeld = Leased.WhenHeld.SKIP)
     public void run() {}
+  }
+
+  static class Orders {
+    @Leased(value = "${orders.lock}", key = "#p0")
+    public void ship(String id) {}
+
+    @Leased(value = "order:archive", whenHeld = Leased.WhenHeld.SKIP)
+    public void archive() {}
   }
 
   @AfterAll
@@ -108,6 +122,56 @@ final class StartupMetersIT {
 
       assertThat(ids()).isEqualTo(atStartup);
     }
+  }
+
+  @Test
+  void lockMeters_areTaggedWithTheAnnotationsName_neverWithTheKeyOrPrefix() {
+    try (Instance app =
+        new Instance(
+            REDIS.port(),
+            context -> {
+              addRegistry(context);
+              context.registerBean(Orders.class);
+              context.registerBean(Job.class, bean -> bean.setLazyInit(true));
+            },
+            Instance.ADOPTED,
+            "orders.lock=order",
+            "paddock.leases.name-prefix=shop:")) {
+      assertThat(acquisitions()).isEqualTo(Map.of("order", 0L, "order:archive", 0L, "other", 0L));
+
+      Orders orders = app.context.getBean(Orders.class);
+      List.of("ada@example.org", "eu:7", "x".repeat(300)).forEach(orders::ship);
+      orders.archive();
+      app.context.getBean(Job.class).run();
+      app.context.getBean(LeaseLock.class).tryAcquire("shop:report:7", LeaseOptions.defaults()).orElseThrow().close();
+
+      await()
+          .until(
+              this::acquisitions,
+              Map.of("order", 3L, "order:archive", 1L, "report", 1L, "other", 1L)::equals);
+    }
+  }
+
+  @Test
+  void applicationsOwnMetricsBean_keepsItsLeaseTags() {
+    try (Instance app =
+        CacheKind.LETTUCE.start(
+            REDIS.port(),
+            context -> {
+              context.registerBean(
+                  PaddockMetrics.class,
+                  () -> PaddockMetrics.newBuilder(meters).leaseTag(name -> "jobs").build());
+              context.registerBean(Job.class);
+            })) {
+      app.context.getBean(Job.class).run();
+
+      await().until(this::acquisitions, Map.of("jobs", 1L, "other", 0L)::equals);
+    }
+  }
+
+  private Map<String, Long> acquisitions() {
+    return meters.get("paddock.lease.wait").tag("outcome", "acquired").timers().stream()
+        .collect(Collectors.toMap(timer -> timer.getId().getTag("lease"), Timer::count));
   }
 
   @Test

@@ -28,9 +28,20 @@ import org.springframework.context.event.ContextRefreshedEvent;
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;
+  private final LeaseTags leaseTags;
 
-  public StartupMeters(ConfigurableApplicationContext context) {
+  /** False if the application defines its own {@code PaddockMetrics}, which chooses its own tags. */
+  private volatile boolean usesLeaseTags;
+
+  public StartupMeters(ConfigurableApplicationContext context, LeaseTags leaseTags) {
     this.context = context;
+    this.leaseTags = leaseTags;
+  }
+
+  /** Builds the auto-configured listener, which tags each lock with its annotation's name. */
+  public PaddockMetrics buildWithLeaseTags(PaddockMetrics.Builder builder) {
+    usesLeaseTags = true;
+    return builder.leaseTag(leaseTags::tagOf).build();
   }
 
   @Override
@@ -44,7 +55,7 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
       for (PaddockMetrics metrics : Beans.existingSingletons(beans, PaddockMetrics.class)) {
         metrics.registerCaches(protectedApplicationCaches(beans));
         if (!Beans.existingSingletons(beans, LeaseLock.class).isEmpty()) {
-          metrics.registerLocks();
+          metrics.registerLocks(usesLeaseTags ? leaseTags.tags() : List.of());
         }
       }
       var warning = new TenantMetersWarning(beans.getBean(ProtectionSwitch.class).aliases());

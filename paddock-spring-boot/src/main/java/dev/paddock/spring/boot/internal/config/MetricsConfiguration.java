@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.micrometer.PaddockMetrics;
+import dev.paddock.spring.boot.internal.actuator.LeaseTags;
 import dev.paddock.spring.boot.internal.actuator.StartupMeters;
 import io.micrometer.core.instrument.MeterRegistry;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -28,21 +29,24 @@ public final class MetricsConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static StartupMeters paddockStartupMeters(ConfigurableApplicationContext context) {
-    return new StartupMeters(context);
+  static StartupMeters paddockStartupMeters(ConfigurableApplicationContext context, LeaseTags tags) {
+    return new StartupMeters(context, tags);
   }
 
   @Bean
   @ConditionalOnBean(MeterRegistry.class)
   @ConditionalOnMissingBean
   PaddockMetrics paddockMetrics(
-      MeterRegistry registry, ConfigurableBeanFactory beans, Environment environment) {
+      MeterRegistry registry,
+      ConfigurableBeanFactory beans,
+      Environment environment,
+      StartupMeters startup) {
     boolean histograms =
         Binder.get(environment).bind(HISTOGRAM_PROPERTY, Boolean.class).orElseGet(() -> true);
     // Omit the cache.gets meter if Paddock only adopts caches, because Spring Boot then reports it.
-    return PaddockMetrics.newBuilder(registry)
-        .histograms(histograms)
-        .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader()))
-        .build();
+    return startup.buildWithLeaseTags(
+        PaddockMetrics.newBuilder(registry)
+            .histograms(histograms)
+            .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader())));
   }
 }
