@@ -172,6 +172,14 @@ groups:
         annotations:
           summary: "A lock request of {{ $labels.job }} failed; unless a retry succeeded, its work did not run. Search the log for StoreException"
 
+      # Every instance reports the same problem. The alert ends when a run succeeds.
+      - alert: PaddockJobUnfinished
+        expr: max by (job, lease, task, reason) (paddock_job_problem) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "Cron job {{ $labels.lease }} ({{ $labels.task }}) needs attention: {{ $labels.reason }} run. See ./paddock lease jobs"
+
       - alert: PaddockReplayOverflow
         expr: sum by (job, cache) (increase(paddock_invalidation_replay_total{outcome="overflow"}[15m])) > 0
         labels:

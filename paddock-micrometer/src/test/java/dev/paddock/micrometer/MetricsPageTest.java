@@ -80,7 +80,7 @@ public final class MetricsPageTest {
 
   /** Returns the existing meters, in the form that {@link #listed} returns. */
   public static Map<String, Map<String, Set<String>>> registered() {
-    Set<String> open = Set.of("cache", "name", "cache.manager", "limit", "outbox", "lease");
+    Set<String> open = Set.of("cache", "name", "cache.manager", "limit", "outbox", "lease", "task");
     Map<String, Map<String, Set<String>>> all = new TreeMap<>();
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     try {

@@ -24,6 +24,7 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -437,6 +438,22 @@ final class PaddockMetricsTest {
 
     assertThat(registry.get("paddock.lease.extended").counters())
         .hasSize(PaddockMetrics.MAX_LEASE_TAG_VALUES);
+  }
+
+  @Test
+  void jobGauges_showOnlyTheCurrentProblem_andNoTimeBeforeTheFirstSuccess() {
+    PaddockMetrics metrics = PaddockMetrics.of(registry);
+    JobMetrics.monitor(metrics, "db", "fresh", () -> null, () -> null);
+    JobMetrics.monitor(metrics, "db", "late", () -> "missed", () -> Instant.ofEpochSecond(77));
+
+    assertThat(figures())
+        .containsEntry("paddock.job.last.success task=fresh", Double.NaN)
+        .containsEntry("paddock.job.last.success task=late", 77.0)
+        .containsEntry("paddock.job.problem reason=missed task=late", 1.0);
+    assertThat(registry.get("paddock.job.problem").tag("lease", "db").gauges())
+        .hasSize(6)
+        .filteredOn(gauge -> gauge.value() != 0)
+        .hasSize(1);
   }
 
   @Test

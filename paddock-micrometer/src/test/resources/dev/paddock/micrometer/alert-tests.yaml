@@ -12,6 +12,7 @@ tests:
       - { series: 'paddock_source_overloads_total', values: 3+0x30 }
       - { series: 'paddock_breaker_open', values: 0+0x30 }
       - { series: 'paddock_outbox_age_seconds', values: 1+0x30 }
+      - { series: 'paddock_job_problem', values: 0+0x30 }
     promql_expr_test:
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 30m
@@ -255,4 +256,19 @@ tests:
           - { labels: '{alertname="PaddockLocksFailing", severity="warning"}', value: 1 }
       - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
         eval_time: 45m
+        exp_samples: []
+
+  - name: two instances report one abandoned run, until a run succeeds
+    interval: 1m
+    input_series:
+      - { series: 'paddock_job_problem{instance="a", reason="abandoned"}', values: 0+0x28 1+0x5 0+0x10 }
+      - { series: 'paddock_job_problem{instance="b", reason="abandoned"}', values: _x30 1+0x4 0+0x10 }
+      - { series: 'paddock_job_problem{instance="a", reason="missed"}', values: 0+0x45 }
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="PaddockJobUnfinished", severity="warning"}', value: 1 }
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 36m
         exp_samples: []

@@ -14,12 +14,13 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "lease",
-    description = {"Inspects and releases distributed locks, and manages Redlock groups.", ""},
+    description = {"Inspects and releases distributed locks, shows cron jobs, and manages Redlock groups.", ""},
     footer = {
       "",
       "Examples:",
       "  ./paddock lease list --redis redis://localhost:6379",
       "  ./paddock lease show nightly-report --redis redis://localhost:6379",
+      "  ./paddock lease jobs --redis redis://localhost:6379",
       "  ./paddock lease watch nightly-report --for 10m",
       "  ./paddock lease release nightly-report --owner 6f1ed002ab5595859014ebf0951522d9",
       "",
@@ -33,6 +34,7 @@ import picocli.CommandLine.Spec;
       LeaseWatchCommand.class,
       LeaseListCommand.class,
       LeaseReleaseCommand.class,
+      LeaseJobsCommand.class,
       RedlockStatusCommand.class,
       RedlockBootstrapCommand.class
     })
@@ -43,7 +45,7 @@ public final class LeaseCommand implements Runnable {
   public void run() {
     if (spec != null) {
       throw new ParameterException(
-          spec.commandLine(), "missing command: show, watch, list, release, status or bootstrap");
+          spec.commandLine(), "missing command: show, watch, list, release, jobs, status or bootstrap");
     }
   }
 }

@@ -14,11 +14,13 @@ import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.MasterConnections;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.StoreFailures;
+import dev.paddock.internal.job.JobRecord;
 import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.internal.store.StoredForm.Role;
 import dev.paddock.redis.internal.store.StoredForm.StoredKey;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
+import dev.paddock.spi.StoreKey;
 import io.lettuce.core.KeyScanCursor;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.RedisURI;
@@ -26,8 +28,10 @@ import io.lettuce.core.ScanArgs;
 import io.lettuce.core.ScanCursor;
 import io.lettuce.core.api.StatefulRedisConnection;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
@@ -35,11 +39,12 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects and releases leases through Paddock's lease store. To list leases and count their
- * waiters, it reads Redis directly.
+ * Inspects and releases leases through Paddock's lease store. To list leases and jobs, and to
+ * count waiters, it reads Redis directly.
  */
 final class LeaseInspector implements AutoCloseable {
   private static final int BATCH_SIZE = 1_000;
@@ -181,35 +186,16 @@ final class LeaseInspector implements AutoCloseable {
     return most;
   }
 
-  record ScanResult(List<String> names, boolean complete) {}
+  record ScanResult<T>(List<T> items, boolean complete) {}
 
   /** Finds lease names by scanning about {@code limit} keys on each server. */
-  ScanResult scanNames(long limit, Terminal terminal) {
-    TreeSet<String> names = new TreeSet<>();
-    boolean complete = true;
-    try {
-      for (StatefulRedisConnection<byte[], byte[]> one : masters.all()) {
-        complete &= scanServer(one, limit, names, terminal);
-      }
-    } finally {
-      terminal.eraseProgress();
-    }
-    return new ScanResult(List.copyOf(names), complete);
-  }
-
-  private boolean scanServer(
-      StatefulRedisConnection<byte[], byte[]> connection,
-      long limit,
-      Set<String> names,
-      Terminal terminal) {
+  ScanResult<String> scanNames(long limit, Terminal terminal) {
     Role wanted = address.isRedlock() ? Role.REDLOCK_LEASE : Role.LEASE;
     String pattern = address.isRedlock() ? "pdk:{redlock}:l:*" : "pdk:lease:*";
-    ScanArgs args = ScanArgs.Builder.limit(BATCH_SIZE).match(pattern);
-    ScanCursor cursor = ScanCursor.INITIAL;
-    long scanned = 0;
-    do {
-      KeyScanCursor<byte[]> batch = connection.sync().scan(cursor, args);
-      for (byte[] key : batch.getKeys()) {
+    Set<String> names = new TreeSet<>();
+    boolean complete = true;
+    for (StatefulRedisConnection<byte[], byte[]> server : masters.all()) {
+      complete &= scan(server, pattern, limit, terminal, key -> {
         StoredKey stored = StoredForm.key(key);
         byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
         // Skip keys that only look like leases: Paddock must derive the same key from the name.
@@ -218,12 +204,49 @@ final class LeaseInspector implements AutoCloseable {
             && problemWithName(stored.name()) == null) {
           names.add(stored.name());
         }
-      }
-      scanned += BATCH_SIZE;
-      cursor = batch;
-      terminal.showProgress(
-          "scanned about " + scanned + " keys, " + names.size() + " leases so far");
-    } while (!cursor.isFinished() && scanned < limit);
+      });
+    }
+    return new ScanResult<>(List.copyOf(names), complete);
+  }
+
+  /** Reads the records of cron jobs, which are all on one server. Warns of unreadable ones. */
+  ScanResult<JobRecord> scanJobs(long limit, Terminal terminal) {
+    var server = masters.forKey(StoredForm.JOB_KEYS.getBytes(UTF_8));
+    Set<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
+    boolean complete = scan(server, StoredForm.JOB_KEYS + "*", limit, terminal, keys::add);
+    List<JobRecord> records = new ArrayList<>();
+    for (byte[] key : keys) {
+      byte[] text = server.sync().type(key).equals("string") ? server.sync().get(key) : null;
+      Optional.ofNullable(text)
+          .flatMap(bytes -> JobRecord.parse(new String(bytes, UTF_8)))
+          .ifPresentOrElse(
+              records::add,
+              () -> terminal.printError("skipped " + StoreKey.of(key) + ": not a job's record"));
+    }
+    return new ScanResult<>(records, complete);
+  }
+
+  /** Passes each matching key to the action, and returns whether the scan reached the end. */
+  private static boolean scan(
+      StatefulRedisConnection<byte[], byte[]> server,
+      String pattern,
+      long limit,
+      Terminal terminal,
+      Consumer<byte[]> action) {
+    ScanArgs args = ScanArgs.Builder.limit(BATCH_SIZE).match(pattern);
+    ScanCursor cursor = ScanCursor.INITIAL;
+    long scanned = 0;
+    try {
+      do {
+        KeyScanCursor<byte[]> batch = server.sync().scan(cursor, args);
+        batch.getKeys().forEach(action);
+        scanned += BATCH_SIZE;
+        cursor = batch;
+        terminal.showProgress("scanned about " + scanned + " keys");
+      } while (!cursor.isFinished() && scanned < limit);
+    } finally {
+      terminal.eraseProgress();
+    }
     return cursor.isFinished();
   }
 

@@ -36,25 +36,18 @@ import picocli.CommandLine.Option;
 final class LeaseListCommand implements Callable<Integer> {
   @Mixin private LeaseOptionsMixin options = new LeaseOptionsMixin();
 
-  @Option(
-      names = "--scan-keys",
-      paramLabel = "N",
-      defaultValue = "1000000",
-      description = "approximate number of keys to scan per primary (default: ${DEFAULT-VALUE})")
-  private long scanKeys;
+  @Mixin private ScanLimitMixin scanLimit = new ScanLimitMixin();
 
   @Option(names = "--json", description = "print one JSON array instead of text")
   private boolean json;
 
   @Override
   public Integer call() throws InterruptedException {
-    if (scanKeys < 1) {
-      throw options.usageError("--scan-keys: must be at least 1, is " + scanKeys);
-    }
+    long scanKeys = scanLimit.validate(options);
     return options.run((inspector, terminal) -> {
-      LeaseInspector.ScanResult found = inspector.scanNames(scanKeys, terminal);
+      LeaseInspector.ScanResult<String> found = inspector.scanNames(scanKeys, terminal);
       List<LeaseView.Report> reports = new ArrayList<>();
-      for (String name : found.names()) {
+      for (String name : found.items()) {
         LeaseView view = inspector.inspect(name);
         // The key of a free lock remains for as long as Redis remembers its last holder.
         if (!view.redlock() && view.inspection().verdict() == LeaseInspection.Verdict.FREE) {
@@ -70,9 +63,7 @@ final class LeaseListCommand implements Callable<Integer> {
       } else if (reports.isEmpty()) {
         terminal.println("no leases");
       }
-      if (!found.complete()) {
-        terminal.printError("not all keys were scanned: raise --scan-keys above " + scanKeys);
-      }
+      scanLimit.warnIfReached(found, terminal);
       return reports.isEmpty() ? ExitCodes.NEGATIVE_RESULT : ExitCodes.OK;
     });
   }

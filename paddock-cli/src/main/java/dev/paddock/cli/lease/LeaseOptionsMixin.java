@@ -104,6 +104,13 @@ final class LeaseOptionsMixin {
     return open(old);
   }
 
+  /** Refuses the address of any other lock store, before the command connects. */
+  void requireRedis(String reason) {
+    if (addressOptions.namesOtherLockStore()) {
+      throw usageError("this command needs a Redis server, Sentinels or a Cluster: " + reason);
+    }
+  }
+
   String validateName(String name) {
     String problem = LeaseInspector.problemWithName(name);
     if (problem != null) {

@@ -103,6 +103,15 @@ public final class AddressOptions {
         || !environment.getOrDefault(URI_VARIABLE, "").isEmpty();
   }
 
+  /** Returns whether the address is that of etcd, ZooKeeper or a Redlock. */
+  public boolean namesOtherLockStore() {
+    return !redlock.isEmpty() || uri().matches("(?is)\\s*(etcd|zookeeper|redlock)s?://.*");
+  }
+
+  private String uri() {
+    return redis == null ? environment.getOrDefault(URI_VARIABLE, "") : redis;
+  }
+
   /**
    * Returns the Redis address.
    *
@@ -116,11 +125,10 @@ public final class AddressOptions {
       if (!redlock.isEmpty()) {
         return Address.redlock(redlock, user, password());
       }
-      String uri = redis == null ? environment.get(URI_VARIABLE) : redis;
-      if (uri == null || uri.isEmpty()) {
+      if (uri().isEmpty()) {
         throw usageError("no server given: pass --redis URI or set " + URI_VARIABLE);
       }
-      return Address.of(uri, user, password());
+      return Address.of(uri(), user, password());
     } catch (IllegalArgumentException e) {
       throw usageError(
           (redlock.isEmpty() ? "--redis: " : "--redlock: ") + withPasswordAdvice(e.getMessage()));

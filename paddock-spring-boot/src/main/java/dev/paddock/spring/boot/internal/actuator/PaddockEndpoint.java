@@ -14,10 +14,14 @@ import dev.paddock.Lease;
 import dev.paddock.LoadLimitState;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
+import dev.paddock.internal.job.JobRecord;
+import dev.paddock.internal.job.JobReport;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.job.JobStatus;
+import dev.paddock.spring.boot.internal.job.WatchedJobs;
 import dev.paddock.spring.boot.internal.outbox.Outboxes;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.util.ArrayList;
@@ -45,7 +49,7 @@ import org.springframework.lang.Nullable;
  * protection switch, and manual invalidation.
  *
  * <pre>
- * GET    /actuator/paddock                  all caches
+ * GET    /actuator/paddock                  all caches and cron jobs
  * GET    /actuator/paddock/{cache}          one of them
  * POST   /actuator/paddock[/{cache}]        switch, with {"protection": "on|observe|off"}
  * DELETE /actuator/paddock/{cache}?key=42   one key
@@ -110,6 +114,12 @@ public final class PaddockEndpoint {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("store", store);
     all.put("leases", held);
+    all.put(
+        "jobs",
+        Beans.existingSingletons(beans, WatchedJobs.class).stream()
+            .flatMap(jobs -> jobs.statuses().stream())
+            .map(PaddockEndpoint::describe)
+            .toList());
     all.put("caches", caches);
     all.put("outbox", PaddockHealth.describeOutboxes(Outboxes.states(beans)));
     all.put(
@@ -230,6 +240,12 @@ public final class PaddockEndpoint {
   @SuppressWarnings("unchecked")
   private static void invalidate(Cache<?, ?> cache, String key) {
     ((Cache<Object, ?>) cache).invalidate(key.getBytes(UTF_8));
+  }
+
+  /** Shows only the job's name until Redis has answered. A job's lock has no key to mask. */
+  private static Map<String, ?> describe(JobStatus status) {
+    JobRecord record = status.record();
+    return record == null ? Map.of("job", status.job()) : JobReport.fields(record);
   }
 
   private static Map<String, Object> describe(LoadLimitState limit) {

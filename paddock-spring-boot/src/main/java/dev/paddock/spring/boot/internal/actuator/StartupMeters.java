@@ -5,23 +5,28 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.LeaseLock;
+import dev.paddock.internal.job.JobReport;
+import dev.paddock.micrometer.JobMetrics;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.job.JobStatus;
+import dev.paddock.spring.boot.internal.job.WatchedJobs;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
- * Registers the meters of the caches and locks that are known at startup. Otherwise Prometheus
+ * Registers the meters of the caches, locks and jobs that are known at startup. Otherwise Prometheus
  * would miss each counter's first increase, because it never saw the zero. Other caches get meters
  * at their first event. These are caches that start in mode {@code observe} or {@code off}, and
  * caches that Paddock discovers only after startup.
@@ -57,11 +62,29 @@ public final class StartupMeters implements ApplicationListener<ContextRefreshed
         if (!Beans.existingSingletons(beans, LeaseLock.class).isEmpty()) {
           metrics.registerLocks(usesLeaseTags ? leaseTags.tags() : List.of());
         }
+        for (WatchedJobs jobs : Beans.existingSingletons(beans, WatchedJobs.class)) {
+          jobs.forEachJob(status -> registerJob(metrics, status));
+        }
       }
       var warning = new TenantMetersWarning(beans.getBean(ProtectionSwitch.class).aliases());
       Beans.existingSingletons(beans, MeterRegistry.class).forEach(warning::watch);
     } catch (RuntimeException | LinkageError e) {
       Logs.of(StartupMeters.class).warn("Cannot register Paddock's meters at startup", e);
+    }
+  }
+
+  /** Catches its own failures, because it may run later, when the watch of a job begins. */
+  private static void registerJob(PaddockMetrics metrics, Supplier<JobStatus> status) {
+    JobStatus job = status.get();
+    try {
+      JobMetrics.monitor(
+          metrics,
+          job.name(),
+          job.job(),
+          () -> JobReport.word(status.get().problem()),
+          () -> status.get().lastSuccess());
+    } catch (RuntimeException e) {
+      Logs.of(StartupMeters.class).warn("Cannot register the meters of " + job.job(), e);
     }
   }
 
