@@ -4,7 +4,10 @@
  */
 package dev.paddock.incidents.alerts;
 
+import static java.time.ZoneOffset.UTC;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.Codecs;
@@ -12,7 +15,12 @@ import dev.paddock.FillTimeoutException;
 import dev.paddock.StoreException;
 import dev.paddock.incidents.alerts.Timeline.Alert;
 import dev.paddock.testkit.internal.Aftermath;
+import dev.paddock.redis.internal.store.StoredForm;
+import dev.paddock.testkit.RedisConsole;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -43,12 +51,17 @@ final class IncidentAlertsIT {
   /** Shortens {@code max-load-time}, whose default would make each hang last 30 seconds. */
   private static final String SHORT_LOAD_TIME = "paddock.defaults.max-load-time=1s";
 
+  /** Schedules the cron job for a day that is half a year away, so that only a test runs it. */
+  private static final String YEARLY_EXPORT =
+      "export.cron=0 0 3 1 " + LocalDate.now(UTC).plusMonths(6).getMonthValue() + " *";
+
   private static final Alert BREAKER_OPEN = new Alert("PaddockBreakerOpen", "critical");
   private static final Alert CALLERS_FAILING = new Alert("PaddockCallersFailing", "critical");
   private static final Alert LOADS_HANGING = new Alert("PaddockLoadsHanging", "critical");
   private static final Alert OVERLOADED = new Alert("PaddockSourceOverloaded", "critical");
   private static final Alert READS_FAILING = new Alert("PaddockReadsFailing", "critical");
   private static final Alert FILLS_REFUSED = new Alert("PaddockFillsRefused", "warning");
+  private static final Alert JOB_UNFINISHED = new Alert("PaddockJobUnfinished", "warning");
   private static final Alert LEASES_LOST = new Alert("PaddockLeasesLost", "warning");
   private static final Alert LOADS_FAILING = new Alert("PaddockLoadsFailing", "warning");
   private static final Alert LOCKS_FAILING = new Alert("PaddockLocksFailing", "warning");
@@ -93,6 +106,7 @@ final class IncidentAlertsIT {
                 STORE_FAILING)
             .with(JEDIS),
         once("Redis denies a job its lock", app -> failJob(denyKeys(app)), LOCKS_FAILING),
+        once("a cron job throws", app -> failCronJob(app), JOB_UNFINISHED).with(YEARLY_EXPORT),
         once("the source hangs", app -> hang(app, REQUESTS, request -> request), LOADS_HANGING)
             .with(SHORT_LOAD_TIME));
   }
@@ -101,6 +115,10 @@ final class IncidentAlertsIT {
     return Stream.of(
         once("a deploy", app -> serveTraffic(redeploy(app))),
         once("a night with only a job", app -> app.blog().runJob(() -> {})),
+        once("a cron job succeeds before a deploy", app -> runCronJobAndRedeploy(app))
+            .with(YEARLY_EXPORT),
+        once("no instance runs across a tick", app -> missTick(app), JOB_UNFINISHED)
+            .with(YEARLY_EXPORT),
         once("Redis is down for a minute", app -> failReads(killRedis(app))).with(JEDIS),
         everyMinute(
                 "Redis is down, with Lettuce",
@@ -214,6 +232,37 @@ final class IncidentAlertsIT {
 
   private static void failJob(MonitoredApplication app) {
     assertThatThrownBy(() -> app.blog().runJob(() -> {})).isInstanceOf(StoreException.class);
+  }
+
+  private static void failCronJob(MonitoredApplication app) {
+    app.export().breakDown();
+    assertThatThrownBy(app.export()::write).hasMessage("the disk is full");
+    app.awaitTotal(problem("failed"), 1);
+  }
+
+  private static void runCronJobAndRedeploy(MonitoredApplication app) {
+    long start = Instant.now().getEpochSecond();
+    String lastSuccess = "paddock_job_last_success_seconds{lease=\"export\",task=\"export.write\"}";
+    assertThat(app.total(lastSuccess)).isNaN();
+    app.export().write();
+    app.awaitTotal(lastSuccess, start);
+    app.deploy();
+    app.awaitTotal(lastSuccess, start);
+  }
+
+  /** Moves the record's next tick into the past. The check then takes 90 seconds to be sure. */
+  private static void missTick(MonitoredApplication app) {
+    RedisConsole redis = app.redis.console();
+    String key = StoredForm.JOB_KEYS + "export@export.write";
+    await().until(() -> redis.command("GET", key) != null);
+    redis.command("SET", key, redis.text("GET", key).replaceFirst("next=\\d+", "next=2020"));
+    app.deploy();
+    await().atMost(Duration.ofSeconds(150)).until(() -> app.total(problem("missed")) == 1);
+  }
+
+  private static String problem(String reason) {
+    return "paddock_job_problem{lease=\"export\",reason=\"%s\",task=\"export.write\"}"
+        .formatted(reason);
   }
 
   private static void loseLock(MonitoredApplication app) {

@@ -35,8 +35,10 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 
-/** A Spring Boot application with a cache, a job, a Prometheus registry and its own Redis. */
+/** A Spring Boot application with a cache, jobs, a Prometheus registry and its own Redis. */
 final class MonitoredApplication implements AutoCloseable {
   @EnableCaching
   static class Blog {
@@ -48,6 +50,24 @@ final class MonitoredApplication implements AutoCloseable {
     @Leased(value = "nightly-report", whenHeld = Leased.WhenHeld.SKIP)
     public void runJob(Runnable work) {
       work.run();
+    }
+  }
+
+  /** A cron job, which has no schedule unless the property {@code export.cron} is set. */
+  @EnableScheduling
+  static class Export {
+    private volatile boolean broken;
+
+    public void breakDown() {
+      broken = true;
+    }
+
+    @Scheduled(cron = "${export.cron:-}", zone = "UTC")
+    @Leased("export")
+    public void write() {
+      if (broken) {
+        throw new IllegalStateException("the disk is full");
+      }
     }
   }
 
@@ -96,6 +116,7 @@ final class MonitoredApplication implements AutoCloseable {
         ClientResourcesBuilderCustomizer.class,
         () -> builder -> builder.reconnectDelay(Delay.constant(Duration.ofHours(1))));
     context.register(Blog.class);
+    context.registerBean("export", Export.class);
     context.register(
         AutoConfigurations.getClasses(
             AutoConfigurations.of(
@@ -112,6 +133,10 @@ final class MonitoredApplication implements AutoCloseable {
 
   Blog blog() {
     return context.getBean(Blog.class);
+  }
+
+  Export export() {
+    return context.getBean(Export.class);
   }
 
   /** Starts concurrent requests, numbered from 1. */
@@ -141,7 +166,7 @@ final class MonitoredApplication implements AutoCloseable {
         .sum();
   }
 
-  void awaitTotal(String prefix, int minimum) {
+  void awaitTotal(String prefix, long minimum) {
     await(prefix).atMost(Duration.ofSeconds(30)).until(() -> total(prefix), sum -> sum >= minimum);
   }
 
