@@ -20,7 +20,7 @@ public final class LeaseTags implements AopInfrastructureBean {
   private final Map<String, String> byPartBeforeKey = new ConcurrentHashMap<>();
 
   public void add(LeasedMethod method) {
-    (method.hasKey() ? byPartBeforeKey : byLockName).put(method.baseLockName, method.leasedName);
+    (method.hasKey() ? byPartBeforeKey : byLockName).put(method.baseLockName, method.declaredName);
   }
 
   /** Returns the longest declared name that fits the lock, or "" if there is none. */
