@@ -115,7 +115,7 @@ final class LeaseJobsIT {
 
   @Test
   void controlCharacters_inRecordsAndKeys_areEscaped() {
-    store(REDIS.console(), "a\u001b[2J", "outcome=running\nholder=@|red b|@\u009b%s");
+    store(REDIS.console(), "a\u001b[2J", "outcome=failed\nholder=@|red b|@\u009b%s");
     REDIS.console().command("SET", StoredForm.JOB_KEYS + "c\u001b[2J\nd", "text");
 
     assertThat(jobs(AT).all()).contains("a\\u001b[2J (", "@|red b|@\\u009b%s", "c\\u001b[2J\\u000ad");

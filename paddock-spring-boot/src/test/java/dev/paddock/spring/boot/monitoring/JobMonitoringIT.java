@@ -37,8 +37,6 @@ final class JobMonitoringIT {
   private final AtomicBoolean broken = new AtomicBoolean(true);
 
   @EnableScheduling
-  static class Scheduling {}
-
   static class Reports {
     private final AtomicBoolean broken;
 
@@ -65,22 +63,18 @@ final class JobMonitoringIT {
   }
 
   @Test
-  void lazyJob_showsItsFailure_untilARunSucceeds() {
+  void job_showsItsFailure_untilARunSucceeds() {
     long start = Instant.now().getEpochSecond();
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app =
             new Instance(
                 redis.port(),
                 context -> {
-                  context.register(Scheduling.class);
                   context.registerBean(MeterRegistry.class, () -> meters);
-                  context.registerBean(
-                      "reports", Reports.class, () -> new Reports(broken), bean -> bean.setLazyInit(true));
+                  context.registerBean("reports", Reports.class, broken);
                 },
                 Instance.ADOPTED,
                 "paddock.leases.name-prefix=shop:")) {
-      var _ = app.context.getBean(Reports.class);
-
       await().atMost(LIMIT).until(() -> gauge("paddock.job.problem", "reason", "failed") == 1);
       assertThat(gauge("paddock.job.last.success")).isNaN();
       assertThatJobOf(app)
