@@ -14,7 +14,10 @@ import picocli.CommandLine.Spec;
 
 @Command(
     name = "lease",
-    description = {"Inspects and releases distributed locks, shows cron jobs, and manages Redlock groups.", ""},
+    description = {
+      "Inspects and releases distributed locks, shows cron jobs, and manages Redlock groups.",
+      ""
+    },
     footer = {
       "",
       "Examples:",
@@ -45,7 +48,8 @@ public final class LeaseCommand implements Runnable {
   public void run() {
     if (spec != null) {
       throw new ParameterException(
-          spec.commandLine(), "missing command: show, watch, list, release, jobs, status or bootstrap");
+          spec.commandLine(),
+          "missing command: show, watch, list, release, jobs, status or bootstrap");
     }
   }
 }

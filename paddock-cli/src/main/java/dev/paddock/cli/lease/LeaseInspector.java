@@ -43,8 +43,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects and releases leases through Paddock's lease store. To list leases and jobs, and to
- * count waiters, it reads Redis directly.
+ * Inspects and releases leases through Paddock's lease store. To list leases and jobs, and to count
+ * waiters, it reads Redis directly.
  */
 final class LeaseInspector implements AutoCloseable {
   private static final int BATCH_SIZE = 1_000;
@@ -195,16 +195,23 @@ final class LeaseInspector implements AutoCloseable {
     Set<String> names = new TreeSet<>();
     boolean complete = true;
     for (StatefulRedisConnection<byte[], byte[]> server : masters.all()) {
-      complete &= scan(server, pattern, limit, terminal, key -> {
-        StoredKey stored = StoredForm.key(key);
-        byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
-        // Skip keys that only look like leases: Paddock must derive the same key from the name.
-        if (stored.role() == wanted
-            && Arrays.equals(key, own)
-            && problemWithName(stored.name()) == null) {
-          names.add(stored.name());
-        }
-      });
+      complete &=
+          scan(
+              server,
+              pattern,
+              limit,
+              terminal,
+              key -> {
+                StoredKey stored = StoredForm.key(key);
+                byte[] own = address.isRedlock() ? key : StoredForm.leaseKey(stored.name());
+                // Skip keys that only look like leases: Paddock must derive the same key from the
+                // name.
+                if (stored.role() == wanted
+                    && Arrays.equals(key, own)
+                    && problemWithName(stored.name()) == null) {
+                  names.add(stored.name());
+                }
+              });
     }
     return new ScanResult<>(List.copyOf(names), complete);
   }

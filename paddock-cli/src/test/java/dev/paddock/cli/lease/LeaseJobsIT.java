@@ -61,7 +61,8 @@ final class LeaseJobsIT {
 
   private static Ran jobs(String... args) {
     return Ran.run(
-        new LeaseCommand(), Stream.concat(Stream.of("jobs"), Stream.of(args)).toArray(String[]::new));
+        new LeaseCommand(),
+        Stream.concat(Stream.of("jobs"), Stream.of(args)).toArray(String[]::new));
   }
 
   @Test
@@ -118,7 +119,8 @@ final class LeaseJobsIT {
     store(REDIS.console(), "a\u001b[2J", "outcome=failed\nholder=@|red b|@\u009b%s");
     REDIS.console().command("SET", StoredForm.JOB_KEYS + "c\u001b[2J\nd", "text");
 
-    assertThat(jobs(AT).all()).contains("a\\u001b[2J (", "@|red b|@\\u009b%s", "c\\u001b[2J\\u000ad");
+    assertThat(jobs(AT).all())
+        .contains("a\\u001b[2J (", "@|red b|@\\u009b%s", "c\\u001b[2J\\u000ad");
     assertThat(jobs(AT).all() + jobs(AT, "--json").all()).doesNotContain("\u001b", "\u009b");
   }
 
@@ -139,7 +141,8 @@ final class LeaseJobsIT {
   void record_isNoLockToList_andNoFindingOfTheDoctor() {
     store(REDIS.console(), "nightly", ABANDONED);
 
-    assertThat(Ran.run(new LeaseCommand(), "list", AT).all()).isEqualToIgnoringNewLines("no leases");
+    assertThat(Ran.run(new LeaseCommand(), "list", AT).all())
+        .isEqualToIgnoringNewLines("no leases");
     assertThat(Ran.run(new DoctorCommand(), AT, "--read-only").out())
         .containsPattern("(?i)ok +keys .*1 other")
         .doesNotContain(StoredForm.JOB_KEYS);

@@ -14,7 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class JobReport {
   private JobReport() {}
 
-  /** Returns the fields of the JSON output. Times are ISO-8601 text, and unknown values are null. */
+  /**
+   * Returns the fields of the JSON output. Times are ISO-8601 text, and unknown values are null.
+   */
   public static Map<String, @Nullable Object> fields(JobRecord record) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("job", record.job());

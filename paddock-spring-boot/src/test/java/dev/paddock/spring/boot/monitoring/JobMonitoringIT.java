@@ -59,7 +59,12 @@ final class JobMonitoringIT {
   }
 
   private double gauge(String name, String... tags) {
-    return meters.get(name).tags("lease", "report", "task", "reports.write").tags(tags).gauge().value();
+    return meters
+        .get(name)
+        .tags("lease", "report", "task", "reports.write")
+        .tags(tags)
+        .gauge()
+        .value();
   }
 
   @Test

@@ -143,7 +143,11 @@ final class StartupMetersIT {
       List.of("ada@example.org", "eu:7", "x".repeat(300)).forEach(orders::ship);
       orders.archive();
       app.context.getBean(Job.class).run();
-      app.context.getBean(LeaseLock.class).tryAcquire("shop:report:7", LeaseOptions.defaults()).orElseThrow().close();
+      app.context
+          .getBean(LeaseLock.class)
+          .tryAcquire("shop:report:7", LeaseOptions.defaults())
+          .orElseThrow()
+          .close();
 
       await()
           .until(

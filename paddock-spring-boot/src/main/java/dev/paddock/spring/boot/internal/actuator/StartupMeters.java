@@ -26,16 +26,18 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
- * Registers the meters of the caches, locks and jobs that are known at startup. Otherwise Prometheus
- * would miss each counter's first increase, because it never saw the zero. Other caches get meters
- * at their first event. These are caches that start in mode {@code observe} or {@code off}, and
- * caches that Paddock discovers only after startup.
+ * Registers the meters of the caches, locks and jobs that are known at startup. Otherwise
+ * Prometheus would miss each counter's first increase, because it never saw the zero. Other caches
+ * get meters at their first event. These are caches that start in mode {@code observe} or {@code
+ * off}, and caches that Paddock discovers only after startup.
  */
 public final class StartupMeters implements ApplicationListener<ContextRefreshedEvent> {
   private final ConfigurableApplicationContext context;
   private final LeaseTags leaseTags;
 
-  /** False if the application defines its own {@code PaddockMetrics}, which chooses its own tags. */
+  /**
+   * False if the application defines its own {@code PaddockMetrics}, which chooses its own tags.
+   */
   private volatile boolean usesLeaseTags;
 
   public StartupMeters(ConfigurableApplicationContext context, LeaseTags leaseTags) {

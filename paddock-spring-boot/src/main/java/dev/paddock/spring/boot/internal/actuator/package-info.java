@@ -7,7 +7,8 @@
  *
  * <p>{@code PaddockHealth} computes the health, and {@code PaddockEndpoint} is the endpoint. {@code
  * StatsCollector} counts the events from which {@code ReportBuilder} builds the report, and {@code
- * TuningAdvice} recommends settings.
+ * TuningAdvice} recommends settings. {@code StartupMeters} registers the meters, and {@code
+ * LeaseTags} names the locks in them.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.actuator;

@@ -29,7 +29,8 @@ public final class MetricsConfiguration {
 
   @Bean
   @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-  static StartupMeters paddockStartupMeters(ConfigurableApplicationContext context, LeaseTags tags) {
+  static StartupMeters paddockStartupMeters(
+      ConfigurableApplicationContext context, LeaseTags tags) {
     return new StartupMeters(context, tags);
   }
 
@@ -47,6 +48,7 @@ public final class MetricsConfiguration {
     return startup.buildWithLeaseTags(
         PaddockMetrics.newBuilder(registry)
             .histograms(histograms)
-            .springNames(!OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader())));
+            .springNames(
+                !OwnManagerConfiguration.hasOnlyAdoptArtifact(beans.getBeanClassLoader())));
   }
 }
