@@ -24,6 +24,7 @@ import org.assertj.core.api.MapAssert;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
@@ -37,6 +38,10 @@ final class JobMonitoringIT {
   private final AtomicBoolean broken = new AtomicBoolean(true);
 
   @EnableScheduling
+  static class Scheduling {}
+
+  /** Is lazy, so that its watch begins after the other meters have been registered. */
+  @Lazy
   static class Reports {
     private final AtomicBoolean broken;
 
@@ -68,18 +73,21 @@ final class JobMonitoringIT {
   }
 
   @Test
-  void job_showsItsFailure_untilARunSucceeds() {
+  void lazyJob_showsItsFailure_untilARunSucceeds() {
     long start = Instant.now().getEpochSecond();
     try (RedisServerProcess redis = RedisServerProcess.start();
         Instance app =
             new Instance(
                 redis.port(),
                 context -> {
+                  context.register(Scheduling.class);
                   context.registerBean(MeterRegistry.class, () -> meters);
                   context.registerBean("reports", Reports.class, broken);
                 },
                 Instance.ADOPTED,
                 "paddock.leases.name-prefix=shop:")) {
+      var _ = app.context.getBean(Reports.class);
+
       await().atMost(LIMIT).until(() -> gauge("paddock.job.problem", "reason", "failed") == 1);
       assertThat(gauge("paddock.job.last.success")).isNaN();
       assertThatJobOf(app)
