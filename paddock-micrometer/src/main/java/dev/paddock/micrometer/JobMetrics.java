@@ -47,6 +47,9 @@ public final class JobMetrics {
         "paddock.job.last.success",
         "When the last successful run on any instance ended, in Unix time",
         "seconds",
-        () -> lastSuccess.get() instanceof Instant end ? end.getEpochSecond() : Double.NaN);
+        () -> {
+          Instant end = lastSuccess.get();
+          return end == null ? Double.NaN : (double) end.getEpochSecond();
+        });
   }
 }
