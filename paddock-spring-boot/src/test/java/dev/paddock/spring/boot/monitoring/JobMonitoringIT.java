@@ -99,7 +99,7 @@ final class JobMonitoringIT {
       broken.set(false);
 
       await().atMost(LIMIT).until(() -> gauge("paddock.job.problem", "reason", "failed") == 0);
-      assertThat(gauge("paddock.job.last.success")).isGreaterThanOrEqualTo(start);
+      assertThat(gauge("paddock.job.last.success")).isGreaterThanOrEqualTo((double) start);
       assertThatJobOf(app).containsEntry("problem", null).doesNotContainEntry("lastSuccess", null);
     }
   }

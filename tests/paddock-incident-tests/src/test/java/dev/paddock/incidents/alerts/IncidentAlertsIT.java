@@ -51,10 +51,6 @@ final class IncidentAlertsIT {
   /** Shortens {@code max-load-time}, whose default would make each hang last 30 seconds. */
   private static final String SHORT_LOAD_TIME = "paddock.defaults.max-load-time=1s";
 
-  /** Schedules the cron job for a day that is half a year away, so that only a test runs it. */
-  private static final String YEARLY_EXPORT =
-      "export.cron=0 0 3 1 " + LocalDate.now(UTC).plusMonths(6).getMonthValue() + " *";
-
   private static final Alert BREAKER_OPEN = new Alert("PaddockBreakerOpen", "critical");
   private static final Alert CALLERS_FAILING = new Alert("PaddockCallersFailing", "critical");
   private static final Alert LOADS_HANGING = new Alert("PaddockLoadsHanging", "critical");
@@ -106,7 +102,7 @@ final class IncidentAlertsIT {
                 STORE_FAILING)
             .with(JEDIS),
         once("Redis denies a job its lock", app -> failJob(denyKeys(app)), LOCKS_FAILING),
-        once("a cron job throws", app -> failCronJob(app), JOB_UNFINISHED).with(YEARLY_EXPORT),
+        once("a cron job throws", app -> failCronJob(app), JOB_UNFINISHED).with(yearlyExport()),
         once("the source hangs", app -> hang(app, REQUESTS, request -> request), LOADS_HANGING)
             .with(SHORT_LOAD_TIME));
   }
@@ -116,9 +112,9 @@ final class IncidentAlertsIT {
         once("a deploy", app -> serveTraffic(redeploy(app))),
         once("a night with only a job", app -> app.blog().runJob(() -> {})),
         once("a cron job succeeds before a deploy", app -> runCronJobAndRedeploy(app))
-            .with(YEARLY_EXPORT),
+            .with(yearlyExport()),
         once("no instance runs across a tick", app -> missTick(app), JOB_UNFINISHED)
-            .with(YEARLY_EXPORT),
+            .with(yearlyExport()),
         once("Redis is down for a minute", app -> failReads(killRedis(app))).with(JEDIS),
         everyMinute(
                 "Redis is down, with Lettuce",
@@ -232,6 +228,11 @@ final class IncidentAlertsIT {
 
   private static void failJob(MonitoredApplication app) {
     assertThatThrownBy(() -> app.blog().runJob(() -> {})).isInstanceOf(StoreException.class);
+  }
+
+  /** Schedules the cron job for a day that is half a year away, so that only a test runs it. */
+  private static String yearlyExport() {
+    return "export.cron=0 0 3 1 " + LocalDate.now(UTC).plusMonths(6).getMonthValue() + " *";
   }
 
   private static void failCronJob(MonitoredApplication app) {
