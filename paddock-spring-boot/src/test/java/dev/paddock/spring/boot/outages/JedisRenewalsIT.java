@@ -110,9 +110,9 @@ final class JedisRenewalsIT {
 
       proxy.blackHoleConnections();
       try {
-      leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
+        leases.stream().map(Lease::extendAsync).toList().forEach(CompletableFuture::join);
 
-      eventually(() -> leases.getFirst().extend() == ExtensionOutcome.EXTENDED);
+        eventually(() -> leases.getFirst().extend() == ExtensionOutcome.EXTENDED);
       } finally {
         // The application's own connections would otherwise keep it from closing.
         proxy.closeConnections();
