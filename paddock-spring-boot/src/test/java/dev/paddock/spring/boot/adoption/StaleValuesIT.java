@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
 /** Tests {@code serve-stale-for} on adopted caches and cache-asides. */
@@ -125,6 +127,33 @@ final class StaleValuesIT {
                 .close())
         .isInstanceOf(InvalidPropertyException.class)
         .hasMessageContaining("never be refreshed, because its values pass through a custom");
+  }
+
+  @Test
+  void lateCacheWithTimeToIdle_andCustomTemplate_keepTheirTtl(CapturedOutput log) {
+    var idle = RedisCacheConfiguration.defaultCacheConfig().entryTtl(Duration.ofHours(1));
+    try (Instance app =
+        new Instance(
+            REDIS.port(),
+            Instance.manager(factory ->
+                RedisCacheManager.builder(factory).cacheDefaults(idle.enableTimeToIdle()).build()),
+            "paddock.caches.sessions.time-to-live=1h",
+            "paddock.caches.sessions.serve-stale-for=10h",
+            "paddock.caches.codes.time-to-live=1h",
+            "paddock.caches.codes.serve-stale-for=10h")) {
+      app.cache("sessions").put("1", "value");
+      app.awaitIdle();
+      assertHoursLeft("sessions::1", 1);
+      assertThat(app.cache("sessions").get("1", String.class)).isEqualTo("value");
+      assertHoursLeft("sessions::1", 1);
+
+      var custom = new StringRedisTemplate(app.context.getBean(RedisConnectionFactory.class)) {};
+      app.context.getBean(CacheAsideFactory.class).create("codes", custom).put("code:1", "value");
+      assertHoursLeft("code:1", 1);
+    }
+    assertThat(log.getAll())
+        .containsOnlyOnce("Ignoring paddock.caches.sessions.serve-stale-for")
+        .containsOnlyOnce("Ignoring paddock.caches.codes.serve-stale-for");
   }
 
   @Test

@@ -45,7 +45,7 @@ final class AdoptedOptionsTest {
       var engine = RawValues.build(builder).configuration();
 
       assertThat(options.serveStaleError(() -> null)).isNull();
-      assertThat(options.storedTimeToLive()).isEqualTo(Duration.ofMinutes(4));
+      assertThat(options.storedTimeToLive(() -> null)).isEqualTo(Duration.ofMinutes(4));
       assertThat(engine.earlyRefreshAt()).isEqualTo(0.25);
       assertThat(engine.serveStaleFor()).isZero();
       assertThat(options.effectiveSettings(engine, false, true, false))
@@ -69,7 +69,7 @@ final class AdoptedOptionsTest {
     assertThat(options.serveStaleError(() -> null))
         .hasMessageStartingWith("paddock.caches.posts.serve-stale-for = ")
         .hasMessageContaining(message);
-    assertThat(options.storedTimeToLive()).isEqualTo(Duration.ofMinutes(1));
+    assertThat(options.storedTimeToLive(() -> null)).isEqualTo(Duration.ofMinutes(1));
   }
 
   @Test
@@ -78,6 +78,6 @@ final class AdoptedOptionsTest {
 
     assertThat(options.serveStaleError(() -> "the cache has time-to-idle")).isNull();
     assertThat(options.refreshesEarly()).isFalse();
-    assertThat(options.storedTimeToLive()).isEqualTo(Duration.ofMinutes(1));
+    assertThat(options.storedTimeToLive(() -> null)).isEqualTo(Duration.ofMinutes(1));
   }
 }
