@@ -28,6 +28,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
+import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.StringRedisTemplate;
 
@@ -147,7 +148,14 @@ final class StaleValuesIT {
       assertThat(app.cache("sessions").get("1", String.class)).isEqualTo("value");
       assertHoursLeft("sessions::1", 1);
 
-      var custom = new StringRedisTemplate(app.context.getBean(RedisConnectionFactory.class)) {};
+      var custom =
+          new StringRedisTemplate(app.context.getBean(RedisConnectionFactory.class)) {
+            @Override
+            protected RedisConnection preProcessConnection(
+                RedisConnection connection, boolean existing) {
+              return super.preProcessConnection(connection, existing);
+            }
+          };
       app.context.getBean(CacheAsideFactory.class).create("codes", custom).put("code:1", "value");
       assertHoursLeft("code:1", 1);
     }
