@@ -142,9 +142,11 @@ final class JobRecorder {
   /** Warns once, until a write succeeds again. */
   void warnOf(Throwable error) {
     if (!warned.getAndSet(true)) {
-      String message =
-          job + " still runs, but its record cannot be kept up: " + FutureErrors.unwrap(error);
-      store.executor().execute(() -> LOGGER.log(System.Logger.Level.WARNING, message));
+      warn(job + " still runs, but its record cannot be kept up: " + FutureErrors.unwrap(error));
     }
+  }
+
+  void warn(String message) {
+    store.executor().execute(() -> LOGGER.log(System.Logger.Level.WARNING, message));
   }
 }

@@ -160,6 +160,12 @@ public final class JobWatch {
   }
 
   private void check() {
+    String kind = store.kindWithoutRecords();
+    if (kind != null) {
+      // The store was not open at startup, or the watch would not have begun.
+      recorder.warn(job + " is not watched, and cannot catch up: the lock store is " + kind);
+      return;
+    }
     var _ =
         recorder
             .refresh()
@@ -245,7 +251,7 @@ public final class JobWatch {
         && record.schedule().equals(job.schedule())
         && job.catchUpWithin().isPositive()
         && now.isBefore(tick.plus(job.catchUpWithin()))
-        && now.plus(INTERVAL).isBefore(job.nextTick().apply(tick));
+        && now.plus(INTERVAL).plus(job.minimumHold()).isBefore(job.nextTick().apply(tick));
   }
 
   private void catchUp(JobRecord record) {

@@ -50,6 +50,7 @@ final class JobWatchTest {
   private final List<Running> catchUps = new ArrayList<>();
   private Duration period = ofHours(1);
   private Duration waitTime = ZERO;
+  private Duration minimumHold = ZERO;
   private Duration catchUpWithin = ZERO;
 
   JobWatchTest() {
@@ -89,7 +90,7 @@ final class JobWatchTest {
               time -> Instant.ofEpochMilli((time.toEpochMilli() / millis + 1) * millis),
               tick -> "lock@job@" + tick,
               waitTime,
-              ZERO,
+              minimumHold,
               catchUpWithin);
       watch = new JobWatch(job, JobStore.of(node.lock).orElseThrow(), findings::add, this::catchUp);
       watch.start();
@@ -168,6 +169,18 @@ final class JobWatchTest {
     assertThat(record().problem()).isEqualTo(Problem.FAILED);
     assertThat(record().lastSuccess()).isEqualTo(TICK.plusSeconds(9));
     assertThat(findings).isEmpty();
+  }
+
+  @Test
+  void catchUp_whoseMinimumHoldWouldSkipTheNextTick_doesNotStart() {
+    minimumHold = ofMinutes(50);
+    catchUpWithin = ofHours(6);
+    stopAcrossTheTick(ofMinutes(15));
+
+    advanceTo(ofMinutes(59));
+
+    assertThat(findings).singleElement().isInstanceOf(Finding.Missed.class);
+    assertThat(catchUps).isEmpty();
   }
 
   @Test
