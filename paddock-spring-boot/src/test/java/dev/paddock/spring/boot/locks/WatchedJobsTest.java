@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
+import dev.paddock.StoreException;
 import dev.paddock.internal.SystemEnvironment;
 import dev.paddock.internal.job.JobRecord;
 import dev.paddock.internal.job.JobRecord.Outcome;
@@ -33,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -53,9 +56,12 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.concurrent.SimpleAsyncTaskScheduler;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTask;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import reactor.core.publisher.Mono;
 
 /** Tests which jobs Spring has watched, and how they catch up. Checks follow each other quickly. */
@@ -158,8 +164,10 @@ final class WatchedJobsTest {
     public void write() {}
   }
 
-  /** Creates a lock whose timers of exactly 30 seconds, which are the checks', take 5 ms. */
-  private LeaseLock newLock() {
+  /**
+   * Creates an environment whose timers of exactly 30 seconds, which are the checks', take 5 ms.
+   */
+  private Environment hurriedEnvironment() {
     ProxyFactory hurried = new ProxyFactory(SystemEnvironment.create());
     MethodInterceptor hurry =
         call -> {
@@ -172,10 +180,14 @@ final class WatchedJobsTest {
           return call.proceed();
         };
     hurried.addAdvice(hurry);
+    return (Environment) hurried.getProxy();
+  }
+
+  private LeaseLock newLock() {
     return LeaseLock.newBuilder()
         .connectTimeout(LIMIT)
         .commandTimeout(LIMIT)
-        .environment((Environment) hurried.getProxy())
+        .environment(hurriedEnvironment())
         .store((env, options) -> RedisLeaseStore.open(redis.connect("app", env), realTime, options))
         .build();
   }
@@ -224,6 +236,57 @@ final class WatchedJobsTest {
 
   private JobRecord record() {
     return JobRecord.parse(requireNonNull(redis.text("GET", KEY))).orElseThrow();
+  }
+
+  static class OwnScheduler implements SchedulingConfigurer, DisposableBean {
+    private final SimpleAsyncTaskScheduler scheduler = new SimpleAsyncTaskScheduler();
+
+    @Override
+    public void configureTasks(ScheduledTaskRegistrar tasks) {
+      scheduler.setThreadNamePrefix("own-");
+      tasks.setTaskScheduler(scheduler);
+    }
+
+    @Override
+    public void destroy() {
+      scheduler.close();
+    }
+  }
+
+  @Test
+  void catchUp_runsOnTheSchedulerThatAConfigurerHasSet() {
+    start(Report.class, OwnScheduler.class);
+
+    missTheTick();
+    Instance.eventually(() -> record().outcome() == Outcome.SUCCEEDED);
+
+    assertThat(runs.threads).singleElement().asString().startsWith("own-");
+  }
+
+  @Test
+  void storeWithoutRecords_thatOpensAfterTheStartup_isReported(CapturedOutput output) {
+    AtomicBoolean reachable = new AtomicBoolean();
+    lock =
+        () ->
+            LeaseLock.newBuilder()
+                .environment(hurriedEnvironment())
+                .startWithoutStore(true)
+                .store((env, options) -> {
+                  if (!reachable.get()) {
+                    throw new StoreException("down", null, false);
+                  }
+                  ProxyFactory bare = new ProxyFactory();
+                  bare.setInterfaces(LeaseStore.class);
+                  bare.setTarget(
+                      RedisLeaseStore.open(redis.connect("app", env), realTime, options));
+                  return (LeaseStore) bare.getProxy();
+                })
+                .build();
+    start(Report.class);
+
+    reachable.set(true);
+
+    Instance.eventually(() -> output.getAll().contains("is not watched, and cannot catch up"));
   }
 
   @ParameterizedTest

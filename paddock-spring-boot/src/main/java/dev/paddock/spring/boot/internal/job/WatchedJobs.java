@@ -12,6 +12,7 @@ import dev.paddock.internal.lease.JobStore;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
+import dev.paddock.spring.boot.internal.SpringInternals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,9 +35,9 @@ import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.Ordered;
+import org.springframework.scheduling.TaskScheduler;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.config.ScheduledTask;
-import org.springframework.scheduling.config.TaskSchedulerRouter;
 
 /**
  * Watches the cron jobs that Spring schedules in this context, from just before their schedules
@@ -49,7 +50,6 @@ public final class WatchedJobs
 
   private final ConfigurableListableBeanFactory beans;
   private final Supplier<LeaseLock> lock;
-  private final TaskSchedulerRouter scheduler = new TaskSchedulerRouter();
   private final Map<String, ScheduledJob> watched = new ConcurrentSkipListMap<>();
   private final Queue<ScheduledJob> waiting = new ConcurrentLinkedQueue<>();
   private final List<Consumer<Supplier<JobStatus>>> listeners = new ArrayList<>();
@@ -59,7 +59,6 @@ public final class WatchedJobs
   public WatchedJobs(ConfigurableListableBeanFactory beans, Supplier<LeaseLock> lock) {
     this.beans = beans;
     this.lock = lock;
-    scheduler.setBeanFactory(beans);
   }
 
   /** Returns the jobs, sorted by {@link JobStatus#job}. Sends no command. */
@@ -120,7 +119,8 @@ public final class WatchedJobs
 
   /** Looks up beans outside this object's monitor, because Spring has locks of its own. */
   private void watch(ScheduledJob job) {
-    CronJob declared = tasksOf(job).findAny().isEmpty() ? null : job.declaration.get();
+    CronJob declared =
+        processorsOf(job, _ -> true).findAny().isEmpty() ? null : job.declaration.get();
     if (declared != null) {
       JobStore.of(lock.get()).ifPresent(store -> watch(job, declared, store));
     }
@@ -166,17 +166,23 @@ public final class WatchedJobs
     }
   }
 
-  private Stream<ScheduledTask> tasksOf(ScheduledJob job) {
+  /** Returns the post-processors that have scheduled a job, with a task that passes the test. */
+  private Stream<ScheduledAnnotationBeanPostProcessor> processorsOf(
+      ScheduledJob job, Predicate<ScheduledTask> test) {
     return Beans.existingSingletons(beans, ScheduledAnnotationBeanPostProcessor.class).stream()
-        .flatMap(processor -> processor.getScheduledTasks().stream())
-        .filter(job::isRunBy);
+        .filter(each -> each.getScheduledTasks().stream().filter(job::isRunBy).anyMatch(test));
   }
 
   /** Runs nothing if the application has cancelled the job's schedule. */
   private CompletableFuture<?> catchUp(ScheduledJob job, Firing firing) {
-    return tasksOf(job).anyMatch(task -> task.nextExecution() != null)
-        ? job.catchUpOn(scheduler, firing)
-        : CompletableFuture.completedFuture(false);
+    TaskScheduler scheduler =
+        processorsOf(job, task -> task.nextExecution() != null)
+            .findAny()
+            .map(SpringInternals::taskScheduler)
+            .orElse(null);
+    return scheduler == null
+        ? CompletableFuture.completedFuture(false)
+        : job.catchUpOn(scheduler, firing);
   }
 
   private synchronized void stop() {
@@ -194,6 +200,5 @@ public final class WatchedJobs
   @Override
   public void destroy() {
     stop();
-    scheduler.destroy();
   }
 }
