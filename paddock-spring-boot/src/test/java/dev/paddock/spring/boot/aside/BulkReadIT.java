@@ -471,6 +471,32 @@ final class BulkReadIT {
             .equals(Map.of("k3", "new", "k4", "new")));
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void getAll_loaderEvictsAndPutsKeysOfItsPage_keepsOnlyThoseKeysFromBeingStored(Kind kind) {
+    Runnable writes =
+        () -> {
+          kind.on(lettuce).delete("k0");
+          kind.on(lettuce).put("k1", "newer");
+        };
+
+    kind.on(lettuce).getAll(keys(0, 3), new Pages(writes));
+    awaitIdle();
+
+    assertThat(kind.on(jedis).getAll(keys(0, 3), loader)).containsEntry("k1", "newer");
+    assertThat(loader.calls).containsExactly(List.of("k0"));
+  }
+
+  @Test
+  void getAll_loaderEvictsAKeyOfItsPageAtTheCommit_doesNotStoreThatKey() {
+    CacheAside<String, String> aside = transactionAware(lettuce);
+
+    Instance.TRANSACTION.executeWithoutResult(
+        _ -> aside.getAll(keys(0, 2), new Pages(() -> aside.delete("k0"))));
+
+    assertThat(keys(0, 2)).filteredOn(key -> isStored("books::" + key)).containsExactly("k1");
+  }
+
   @Test
   void getAll_withANearCache_readsItsCopies() {
     Instance.eventually(() -> readCommandsOf(() -> aside("near").getAll(PAGE, loader)).isEmpty());
