@@ -16,6 +16,7 @@ import dev.paddock.internal.adopt.miss.ClaimLoop;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,7 @@ public final class BulkGet<K, V, E extends Exception> {
     Map<K, @Nullable V> results =
         requireNonNull(UnprotectedGet.load(() -> callLoader(misses.keySet()), page.observeStats()));
     values.putAll(results);
-    misses.forEach((key, miss) -> miss.store().accept(results.get(key)));
+    results.forEach((key, value) -> requireNonNull(misses.get(key)).store().accept(value));
   }
 
   private void loadOrWait(Cache<?, ?> engine, Map<K, KeyRead.Claimed<V>> keys) throws E {
@@ -152,11 +153,16 @@ public final class BulkGet<K, V, E extends Exception> {
       return;
     }
     claims.releasePermit();
-    storers.forEach((key, storer) -> redisIsDown = redisIsDown || !storer.store(results.get(key)));
+    results.forEach(
+        (key, value) -> redisIsDown = redisIsDown || !requireNonNull(storers.get(key)).store(value));
     claims.onLoaded(results).join();
   }
 
-  /** Calls the loader, and returns its results for exactly the given keys. */
+  /**
+   * Calls the loader, and returns the results to store. A key that the loader has left out maps to
+   * null, unless the loader has also returned a key that nobody asked for. That may be the same key
+   * in another form, so a stored null could hide an existing row.
+   */
   private Map<K, @Nullable V> callLoader(Set<K> keys) throws E {
     Map<? extends K, ? extends @Nullable V> loaded =
         requireNonNull(
@@ -164,6 +170,28 @@ public final class BulkGet<K, V, E extends Exception> {
             "the loader returned null: return an empty map if the source has no values");
     Map<K, @Nullable V> results = new LinkedHashMap<>();
     keys.forEach(key -> results.put(key, loaded.get(key)));
+    List<K> omitted = keys.stream().filter(key -> !loaded.containsKey(key)).toList();
+    if (!omitted.isEmpty() && !keys.containsAll(loaded.keySet())) {
+      checkKeyClasses(omitted, loaded.keySet());
+      omitted.forEach(results::remove);
+    }
     return results;
+  }
+
+  /** Throws if the loader has returned a key as another class, such as an Integer for a Long. */
+  private void checkKeyClasses(List<K> omitted, Set<? extends K> returned) {
+    Map<String, K> omittedByText = new HashMap<>();
+    omitted.forEach(key -> omittedByText.put(String.valueOf(key), key));
+    for (K key : returned) {
+      K asked = key == null ? null : omittedByText.get(key.toString());
+      if (asked != null && asked.getClass() != key.getClass()) {
+        throw new IllegalStateException(
+            "the loader returned a key as "
+                + key.getClass().getName()
+                + ", but was asked for a "
+                + asked.getClass().getName()
+                + ": return the keys that it was given");
+      }
+    }
   }
 }

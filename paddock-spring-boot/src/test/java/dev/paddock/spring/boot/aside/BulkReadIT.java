@@ -17,6 +17,7 @@ import com.sun.management.ThreadMXBean;
 import dev.paddock.CacheAside;
 import dev.paddock.CacheEvent;
 import dev.paddock.ValuePolicy;
+import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockCustomizer;
 import dev.paddock.spring.boot.aside.Pages.Kind;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -360,11 +361,13 @@ final class BulkReadIT {
   }
 
   @Test
-  void getAll_loaderOmitsAndAddsKeys_storesNullsOnlyWhereTheyAreAllowed() {
+  void getAll_loaderOmitsOrAddsKeys_storesNullsOnlyWhereTheyAreAllowed() {
     for (CacheAside<String, String> aside :
         List.of(aside("books"), aside("strict"), Kind.TEMPLATE.on(lettuce))) {
-      assertThat(aside.getAll(keys(0, 2), _ -> rows(List.of("k1", "k9"))))
+      assertThat(aside.getAll(keys(0, 2), _ -> rows(List.of("k1"))))
           .containsExactly(entry("k1", "row k1"));
+      assertThat(aside.getAll(keys(2, 3), _ -> rows(List.of("k2", "k9"))))
+          .containsExactly(entry("k2", "row k2"));
     }
 
     assertThat(List.of("books::k9", "strict::k0", "k0", "k9")).noneMatch(BulkReadIT::isStored);
@@ -495,6 +498,25 @@ final class BulkReadIT {
         _ -> aside.getAll(keys(0, 2), new Pages(() -> aside.delete("k0"))));
 
     assertThat(keys(0, 2)).filteredOn(key -> isStored("books::" + key)).containsExactly("k1");
+  }
+
+  @Test
+  void getAll_loaderReturnsAKeyInAnotherCase_storesNoNull() {
+    assertThat(aside("books").getAll(keys(0, 2), _ -> rows(List.of("K0", "k1"))))
+        .containsOnlyKeys("k1");
+
+    assertThat(keys(0, 2)).filteredOn(key -> isStored("books::" + key)).containsExactly("k1");
+  }
+
+  @Test
+  void getAll_loaderReturnsKeysOfAnotherClass_throwsAndStoresNothing() {
+    CacheAside<Number, String> aside =
+        lettuce.context.getBean(CacheAsideFactory.class).create(lettuce.cache("books"));
+
+    assertThatThrownBy(() -> aside.getAll(List.of(1L, 2L), _ -> Map.of(1, "row")))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("java.lang.Integer", "java.lang.Long");
+    assertThat(List.of("books::1", "books::2")).noneMatch(BulkReadIT::isStored);
   }
 
   @Test
