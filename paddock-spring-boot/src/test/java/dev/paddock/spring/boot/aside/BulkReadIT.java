@@ -25,6 +25,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
+import java.io.Serializable;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -517,6 +518,28 @@ final class BulkReadIT {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContainingAll("java.lang.Integer", "java.lang.Long");
     assertThat(List.of("books::1", "books::2")).noneMatch(BulkReadIT::isStored);
+  }
+
+  /** A cached value that puts another key while a page is decoding it. */
+  private record PutsWhenRead(String key) implements Serializable {
+    private Object readResolve() {
+      onAnotherThread(() -> jedis.library.save(key, "newer"));
+      jedis.awaitIdle();
+      return "cached";
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CACHE", "DECORATED_CACHE"})
+  void getAll_inAReadWriteTransaction_keepsAPutBetweenItsReadAndItsClaim(Kind kind) {
+    lettuce.cache("books").put("k1", new PutsWhenRead("k0"));
+    awaitIdle();
+
+    Instance.TRANSACTION.executeWithoutResult(
+        _ -> kind.on(lettuce).getAll(keys(0, 2), _ -> Map.of()));
+    awaitIdle();
+
+    assertThat(jedis.library.find("k0", () -> "loaded")).isEqualTo("newer");
   }
 
   @Test
