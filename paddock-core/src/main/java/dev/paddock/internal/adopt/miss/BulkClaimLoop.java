@@ -110,6 +110,9 @@ public final class BulkClaimLoop<K, V> implements AutoCloseable {
     if (!unclaimed.isEmpty() || isDone()) {
       changed.complete(true);
     }
+    if (loops.size() - values.size() > 1) {
+      loads.values().forEach(ActiveLoad::markCallerHoldsOtherKeys);
+    }
     // A load that needs no grant joins the group that is about to be granted.
     return granted || claims.values().stream().allMatch(claim -> claim.whenWaitStarts().isDone())
         ? new LinkedHashMap<>(loads)

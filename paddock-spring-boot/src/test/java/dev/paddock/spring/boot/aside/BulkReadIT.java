@@ -33,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Phaser;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -540,6 +542,47 @@ final class BulkReadIT {
     awaitIdle();
 
     assertThat(jedis.library.find("k0", () -> "loaded")).isEqualTo("newer");
+  }
+
+  @Test
+  void getAll_twoLoadersReadKeysOfEachOthersPages_neitherWaits() {
+    int waits = lettuce.waits() + jedis.waits();
+    Phaser both = new Phaser(2);
+    BiFunction<Instance, String, Pages> reading =
+        (app, key) ->
+            new Pages(() -> {
+              both.arriveAndAwaitAdvance();
+              app.library.find(key, () -> "row " + key);
+            });
+
+    var other = later(() -> Kind.CACHE.on(jedis).getAll(keys(2, 4), reading.apply(jedis, "k1")));
+
+    assertThat(aside("books").getAll(keys(0, 2), reading.apply(lettuce, "k3")))
+        .isEqualTo(rows(keys(0, 2)));
+    assertThat(other.join()).isEqualTo(rows(keys(2, 4)));
+    assertThat(lettuce.waits() + jedis.waits()).isEqualTo(waits);
+  }
+
+  @Test
+  void getAll_loaderReadsAKeyOfItsNextBatch_doesNotWaitForItself() {
+    HeldQuery failing =
+        new HeldQuery(() -> {
+          throw new IllegalStateException("the source is down");
+        });
+    var other = later(() -> catchThrowable(() -> lettuce.library.find("k1", failing)));
+    failing.awaitRuns(1);
+    Pages nesting =
+        new Pages(() -> {
+          failing.release();
+          assertThat(other.join()).hasMessage("the source is down");
+          Instance.awaitWaiters(0, lettuce);
+          int waits = lettuce.waits();
+          lettuce.library.find("k1", () -> "row k1");
+          assertThat(lettuce.waits()).isEqualTo(waits);
+        });
+
+    assertThat(aside("books").getAll(keys(0, 2), nesting)).isEqualTo(rows(keys(0, 2)));
+    assertThat(nesting.calls).startsWith(List.of("k0"));
   }
 
   @Test
