@@ -83,6 +83,14 @@ public non-sealed interface Grant extends Claim.Answer {
   /** Ends the load as failed. Waiters try again, or share the failure in a backoff or overload. */
   CompletableFuture<?> fail(Throwable failure);
 
+  /**
+   * Works like {@link #fail}, for a load of several keys. Another key may have caused the failure,
+   * so only an overload starts a failure backoff.
+   */
+  default CompletableFuture<?> failWithOtherKeys(Throwable failure) {
+    return fail(failure);
+  }
+
   /** Ends the load of an interrupted or cancelled caller, so that a waiter takes over. */
   CompletableFuture<?> giveUp();
 

@@ -54,6 +54,9 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
   private boolean interrupted;
   private boolean cancelled;
 
+  /** Whether the failure is that of a query for several keys, any of which may have caused it. */
+  volatile boolean failedWithOtherKeys;
+
   EntryCoder.@Nullable Payload encodedValue;
 
   /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */

@@ -45,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -79,6 +80,7 @@ final class BulkReadIT {
                     PaddockCustomizer.class,
                     () -> builder -> builder.listener(BulkReadIT::onEvent))),
         "spring.data.redis.client-type=" + client,
+        "paddock.caches.cool.cool-down=1m",
         "paddock.caches.hot.early-refresh-at=0.000001",
         "paddock.caches.near.near-max-entries=100",
         "paddock.caches.near.near-tracking=false",
@@ -583,6 +585,29 @@ final class BulkReadIT {
 
     assertThat(aside("books").getAll(keys(0, 2), nesting)).isEqualTo(rows(keys(0, 2)));
     assertThat(nesting.calls).startsWith(List.of("k0"));
+  }
+
+  private static void failToLoad(List<String> keys, RuntimeException failure) {
+    Pages failing =
+        new Pages(() -> {
+          throw failure;
+        });
+    assertThatThrownBy(() -> aside("cool").getAll(keys, failing)).isSameAs(failure);
+    awaitIdle();
+  }
+
+  @Test
+  void getAll_failedLoadOfSeveralKeys_startsACoolDownOnlyInAnOverload() {
+    failToLoad(keys(0, 2), new IllegalArgumentException("one bad row"));
+    failToLoad(keys(2, 4), new QueryTimeoutException("the source is slow"));
+    failToLoad(keys(4, 5), new IllegalArgumentException("one bad row"));
+
+    for (Instance app : List.of(lettuce, jedis)) {
+      CacheAside<String, String> cool = Pages.aside(app, app.cache("cool"));
+      assertThat(keys(0, 5))
+          .filteredOn(key -> catchThrowable(() -> cool.get(key, () -> "row")) == null)
+          .containsExactly("k0", "k1");
+    }
   }
 
   @Test
