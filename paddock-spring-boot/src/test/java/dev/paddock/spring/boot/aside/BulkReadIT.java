@@ -496,13 +496,19 @@ final class BulkReadIT {
   }
 
   @Test
-  void getAll_loaderEvictsAKeyOfItsPageAtTheCommit_doesNotStoreThatKey() {
+  void getAll_loaderWritesKeysOfItsPageAtTheCommit_doesNotStoreThoseKeys() {
     CacheAside<String, String> aside = transactionAware(lettuce);
+    Runnable writes =
+        () -> {
+          aside.delete("k0");
+          aside.put("k1", "newer");
+        };
 
-    Instance.TRANSACTION.executeWithoutResult(
-        _ -> aside.getAll(keys(0, 2), new Pages(() -> aside.delete("k0"))));
+    Instance.TRANSACTION.executeWithoutResult(_ -> aside.getAll(keys(0, 3), new Pages(writes)));
+    awaitIdle();
 
-    assertThat(keys(0, 2)).filteredOn(key -> isStored("books::" + key)).containsExactly("k1");
+    assertThat(aside("books").getAll(keys(0, 3), loader)).containsEntry("k1", "newer");
+    assertThat(loader.calls).containsExactly(List.of("k0"));
   }
 
   @Test
