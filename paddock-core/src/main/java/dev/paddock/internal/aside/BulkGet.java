@@ -115,6 +115,9 @@ public final class BulkGet<K, V, E extends Exception> {
   private void loadOrWait(Cache<?, ?> engine, Map<K, KeyRead.Claimed<V>> keys) throws E {
     Map<K, ClaimLoop<V>> loops = new LinkedHashMap<>();
     keys.forEach((key, claimed) -> loops.put(key, claimed.loop()));
+    if (values.size() > 1) {
+      loops.values().forEach(ClaimLoop::markReadWithOtherKeys);
+    }
     try (BulkClaimLoop<K, V> claims = new BulkClaimLoop<>(loops, true)) {
       while (!claims.isDone()) {
         Map<K, ActiveLoad> loads = claims.advance();
