@@ -156,8 +156,8 @@ public final class BulkGet<K, V, E extends Exception> {
       return;
     }
     claims.releasePermit();
-    results.forEach(
-        (key, value) -> redisIsDown = redisIsDown || !requireNonNull(storers.get(key)).store(value));
+    results.forEach((key, value) ->
+        redisIsDown = redisIsDown || !requireNonNull(storers.get(key)).store(value));
     claims.onLoaded(results).join();
   }
 
