@@ -17,6 +17,7 @@ import com.sun.management.ThreadMXBean;
 import dev.paddock.CacheAside;
 import dev.paddock.CacheEvent;
 import dev.paddock.ValuePolicy;
+import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.PaddockCustomizer;
 import dev.paddock.spring.boot.aside.Pages.Kind;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -24,6 +25,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.IOException;
+import java.io.Serializable;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +33,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Phaser;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
+import org.springframework.dao.QueryTimeoutException;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -75,6 +80,7 @@ final class BulkReadIT {
                     PaddockCustomizer.class,
                     () -> builder -> builder.listener(BulkReadIT::onEvent))),
         "spring.data.redis.client-type=" + client,
+        "paddock.caches.cool.cool-down=1m",
         "paddock.caches.hot.early-refresh-at=0.000001",
         "paddock.caches.near.near-max-entries=100",
         "paddock.caches.near.near-tracking=false",
@@ -360,11 +366,13 @@ final class BulkReadIT {
   }
 
   @Test
-  void getAll_loaderOmitsAndAddsKeys_storesNullsOnlyWhereTheyAreAllowed() {
+  void getAll_loaderOmitsOrAddsKeys_storesNullsOnlyWhereTheyAreAllowed() {
     for (CacheAside<String, String> aside :
         List.of(aside("books"), aside("strict"), Kind.TEMPLATE.on(lettuce))) {
-      assertThat(aside.getAll(keys(0, 2), _ -> rows(List.of("k1", "k9"))))
+      assertThat(aside.getAll(keys(0, 2), _ -> rows(List.of("k1"))))
           .containsExactly(entry("k1", "row k1"));
+      assertThat(aside.getAll(keys(2, 3), _ -> rows(List.of("k2", "k9"))))
+          .containsExactly(entry("k2", "row k2"));
     }
 
     assertThat(List.of("books::k9", "strict::k0", "k0", "k9")).noneMatch(BulkReadIT::isStored);
@@ -469,6 +477,143 @@ final class BulkReadIT {
     Instance.eventually(() ->
         hot.getAll(keys(3, 5), _ -> Map.of("k3", "new", "k4", "new"))
             .equals(Map.of("k3", "new", "k4", "new")));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void getAll_loaderEvictsAndPutsKeysOfItsPage_keepsOnlyThoseKeysFromBeingStored(Kind kind) {
+    Runnable writes =
+        () -> {
+          kind.on(lettuce).delete("k0");
+          kind.on(lettuce).put("k1", "newer");
+        };
+
+    kind.on(lettuce).getAll(keys(0, 3), new Pages(writes));
+    awaitIdle();
+
+    assertThat(kind.on(jedis).getAll(keys(0, 3), loader)).containsEntry("k1", "newer");
+    assertThat(loader.calls).containsExactly(List.of("k0"));
+  }
+
+  @Test
+  void getAll_loaderWritesKeysOfItsPageAtTheCommit_doesNotStoreThoseKeys() {
+    CacheAside<String, String> aside = transactionAware(lettuce);
+    Runnable writes =
+        () -> {
+          aside.delete("k0");
+          aside.put("k1", "newer");
+        };
+
+    Instance.TRANSACTION.executeWithoutResult(_ -> aside.getAll(keys(0, 3), new Pages(writes)));
+    awaitIdle();
+
+    assertThat(aside("books").getAll(keys(0, 3), loader)).containsEntry("k1", "newer");
+    assertThat(loader.calls).containsExactly(List.of("k0"));
+  }
+
+  @Test
+  void getAll_loaderReturnsAKeyInAnotherCase_storesNoNull() {
+    assertThat(aside("books").getAll(keys(0, 2), _ -> rows(List.of("K0", "k1"))))
+        .containsOnlyKeys("k1");
+
+    assertThat(keys(0, 2)).filteredOn(key -> isStored("books::" + key)).containsExactly("k1");
+  }
+
+  @Test
+  void getAll_loaderReturnsKeysOfAnotherClass_throwsAndStoresNothing() {
+    CacheAside<Number, String> aside =
+        lettuce.context.getBean(CacheAsideFactory.class).create(lettuce.cache("books"));
+
+    assertThatThrownBy(() -> aside.getAll(List.of(1L, 2L), _ -> Map.of(1, "row")))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContainingAll("java.lang.Integer", "java.lang.Long");
+    assertThat(List.of("books::1", "books::2")).noneMatch(BulkReadIT::isStored);
+  }
+
+  /** A cached value that puts another key while a page is decoding it. */
+  private record PutsWhenRead(String key) implements Serializable {
+    private Object readResolve() {
+      onAnotherThread(() -> jedis.library.save(key, "newer"));
+      jedis.awaitIdle();
+      return "cached";
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CACHE", "DECORATED_CACHE"})
+  void getAll_inAReadWriteTransaction_keepsAPutBetweenItsReadAndItsClaim(Kind kind) {
+    lettuce.cache("books").put("k1", new PutsWhenRead("k0"));
+    awaitIdle();
+
+    Instance.TRANSACTION.executeWithoutResult(
+        _ -> kind.on(lettuce).getAll(keys(0, 2), _ -> Map.of()));
+    awaitIdle();
+
+    assertThat(jedis.library.find("k0", () -> "loaded")).isEqualTo("newer");
+  }
+
+  @Test
+  void getAll_twoLoadersReadKeysOfEachOthersPages_neitherWaits() {
+    int waits = lettuce.waits() + jedis.waits();
+    Phaser both = new Phaser(2);
+    BiFunction<Instance, String, Pages> reading =
+        (app, key) ->
+            new Pages(() -> {
+              both.arriveAndAwaitAdvance();
+              app.library.find(key, () -> "row " + key);
+            });
+
+    var other = later(() -> Kind.CACHE.on(jedis).getAll(keys(2, 4), reading.apply(jedis, "k1")));
+
+    assertThat(aside("books").getAll(keys(0, 2), reading.apply(lettuce, "k3")))
+        .isEqualTo(rows(keys(0, 2)));
+    assertThat(other.join()).isEqualTo(rows(keys(2, 4)));
+    assertThat(lettuce.waits() + jedis.waits()).isEqualTo(waits);
+  }
+
+  @Test
+  void getAll_loaderReadsAKeyOfItsNextBatch_doesNotWaitForItself() {
+    HeldQuery failing =
+        new HeldQuery(() -> {
+          throw new IllegalStateException("the source is down");
+        });
+    var other = later(() -> catchThrowable(() -> lettuce.library.find("k1", failing)));
+    failing.awaitRuns(1);
+    Pages nesting =
+        new Pages(() -> {
+          failing.release();
+          assertThat(other.join()).hasMessage("the source is down");
+          Instance.awaitWaiters(0, lettuce);
+          int waits = lettuce.waits();
+          lettuce.library.find("k1", () -> "row k1");
+          assertThat(lettuce.waits()).isEqualTo(waits);
+        });
+
+    assertThat(aside("books").getAll(keys(0, 2), nesting)).isEqualTo(rows(keys(0, 2)));
+    assertThat(nesting.calls).startsWith(List.of("k0"));
+  }
+
+  private static void failToLoad(List<String> keys, RuntimeException failure) {
+    Pages failing =
+        new Pages(() -> {
+          throw failure;
+        });
+    assertThatThrownBy(() -> aside("cool").getAll(keys, failing)).isSameAs(failure);
+    awaitIdle();
+  }
+
+  @Test
+  void getAll_failedLoadOfSeveralKeys_startsACoolDownOnlyInAnOverload() {
+    failToLoad(keys(0, 2), new IllegalArgumentException("one bad row"));
+    failToLoad(keys(2, 4), new QueryTimeoutException("the source is slow"));
+    failToLoad(keys(4, 5), new IllegalArgumentException("one bad row"));
+
+    for (Instance app : List.of(lettuce, jedis)) {
+      CacheAside<String, String> cool = Pages.aside(app, app.cache("cool"));
+      assertThat(keys(0, 5))
+          .filteredOn(key -> catchThrowable(() -> cool.get(key, () -> "row")) == null)
+          .containsExactly("k0", "k1");
+    }
   }
 
   @Test
