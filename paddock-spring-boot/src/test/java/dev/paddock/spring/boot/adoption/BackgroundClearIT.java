@@ -159,7 +159,14 @@ final class BackgroundClearIT {
   void clear_keysIsDenied_scansAndStopsARunningLoad() {
     assertClearScansAndStopsLoad(clear -> {
       redis.console().command("ACL", "SETUSER", "default", "-keys");
-      clear.run();
+      // Hold the first refusal back, because it would otherwise race with the second listing.
+      redis.pause();
+      try {
+        clear.run();
+        eventually(() -> count("KEYS") == 2);
+      } finally {
+        redis.resume();
+      }
     });
   }
 
