@@ -18,6 +18,7 @@ import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
 import dev.paddock.spring.boot.internal.config.LeasedConfiguration;
@@ -264,7 +265,7 @@ final class WatchedJobsTest {
   }
 
   @Test
-  void storeWithoutRecords_thatOpensAfterTheStartup_isReported(CapturedOutput output) {
+  void storeWithoutRecords_thatOpensAfterTheStartup_isReported() {
     AtomicBoolean reachable = new AtomicBoolean();
     lock =
         () ->
@@ -282,11 +283,13 @@ final class WatchedJobsTest {
                   return (LeaseStore) bare.getProxy();
                 })
                 .build();
-    start(Report.class);
+    try (EngineLog log = new EngineLog()) {
+      start(Report.class);
 
-    reachable.set(true);
+      reachable.set(true);
 
-    Instance.eventually(() -> output.getAll().contains("is not watched, and cannot catch up"));
+      assertThat(log.awaitLine("is not watched, and cannot catch up")).startsWith("WARNING");
+    }
   }
 
   @ParameterizedTest
