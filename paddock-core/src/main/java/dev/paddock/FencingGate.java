@@ -7,7 +7,6 @@ package dev.paddock;
 import static java.util.Objects.requireNonNull;
 
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * Protects an in-process resource, such as a file or a device, from holders of old leases by
@@ -37,7 +36,7 @@ public final class FencingGate {
   public FencingGate() {}
 
   private static final class ResourceFence {
-    final ReentrantLock lock = new ReentrantLock();
+    final Object lock = new Object();
     long highestToken;
     String lastLeaseId = "";
   }
@@ -83,8 +82,7 @@ public final class FencingGate {
     requireNonNull(write, "write");
     checkToken(token);
     ResourceFence fence = fences.computeIfAbsent(resource, r -> new ResourceFence());
-    fence.lock.lock();
-    try {
+    synchronized (fence.lock) {
       if (token < fence.highestToken
           || (token == fence.highestToken && !uniqueId.equals(fence.lastLeaseId))) {
         return new FenceOutcome.Rejected(token, fence.highestToken);
@@ -93,8 +91,6 @@ public final class FencingGate {
       fence.lastLeaseId = uniqueId;
       write.run();
       return new FenceOutcome.Accepted(token);
-    } finally {
-      fence.lock.unlock();
     }
   }
 
@@ -112,14 +108,11 @@ public final class FencingGate {
     requireNonNull(resource, "resource");
     checkToken(floor);
     ResourceFence fence = fences.computeIfAbsent(resource, r -> new ResourceFence());
-    fence.lock.lock();
-    try {
+    synchronized (fence.lock) {
       if (floor >= fence.highestToken) {
         fence.highestToken = floor;
         fence.lastLeaseId = "";
       }
-    } finally {
-      fence.lock.unlock();
     }
   }
 

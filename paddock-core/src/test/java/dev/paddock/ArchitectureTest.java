@@ -32,7 +32,6 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.cache.Engine;
 import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spi.StoreFactory;
@@ -140,9 +139,6 @@ final class ArchitectureTest {
                         "toUnmodifiableMap")),
         "IteratesInRandomOrder"),
 
-    NO_SYNCHRONIZED_METHOD(
-        noMethods().should().haveModifier(JavaModifier.SYNCHRONIZED), "HasSynchronizedMethods"),
-
     NO_MONITOR(
         noClasses()
             .should(
@@ -151,13 +147,9 @@ final class ArchitectureTest {
                     target -> is(target, Object.class, "wait", "notify", "notifyAll"))),
         "UsesMonitors"),
 
-    // The exempt classes hold a lock while they block or run user code, but never on an event loop.
-    SHORT_LOCKS_ONLY(
+    // BlockHound reports an event loop that parks on such a lock, but not one that enters a monitor.
+    NO_PLAIN_LOCK(
         noClasses()
-            .that(
-                not(
-                    belongToAnyOf(
-                        ShortLock.class, FencingGate.class, Engine.class, LossInterrupter.class)))
             .should(
                 access(
                     "create a plain lock",
@@ -424,7 +416,7 @@ final class ArchitectureTest {
         .anyMatch(detail -> detail.contains("java.util.logging"));
   }
 
-  // --- Rules that read source files. ArchUnit cannot see a synchronized block.
+  // --- Rules that read source files.
 
   private static final Pattern COMMENT_OR_LITERAL =
       Pattern.compile(
@@ -439,10 +431,6 @@ final class ArchitectureTest {
 
   private static String codeOf(String source) {
     return COMMENT_OR_LITERAL.matcher(source).replaceAll(Matcher.quoteReplacement("_"));
-  }
-
-  private static boolean isSynchronized(String source) {
-    return Pattern.compile("\\bsynchronized\\b").matcher(codeOf(source)).find();
   }
 
   private static List<Path> sourcesIn(Path folder) throws IOException {
@@ -481,28 +469,5 @@ final class ArchitectureTest {
         .allMatch(THREAD_CREATION.asPredicate());
     assertThat("Executors.newCachedThreadPool(DaemonThreads.numbered(prefix));")
         .doesNotContainPattern(THREAD_CREATION);
-  }
-
-  @Test
-  void core_hasNoSynchronizedBlock() throws IOException {
-    List<Path> sources = sourcesIn(Path.of("src/main/java"));
-    assertThat(sources).hasSizeGreaterThan(30);
-    for (Path source : sources) {
-      assertThat(isSynchronized(Files.readString(source))).as(source.toString()).isFalse();
-    }
-  }
-
-  @Test
-  void synchronizedCheck_findsTheKeyword_butNotInCommentsOrStrings() throws IOException {
-    assertThat(isSynchronized("void f() { synchronized (this) {} }")).isTrue();
-    assertThat(isSynchronized("/* a */ synchronized(lock) { } // b")).isTrue();
-    assertThat(isSynchronized("char c = '\"'; synchronized (x) {} String s = \"\";")).isTrue();
-    assertThat(
-            isSynchronized(
-                Files.readString(
-                    Path.of("src/test/java/dev/paddock/badexamples/HasSynchronizedMethods.java"))))
-        .isTrue();
-    assertThat(isSynchronized("// no synchronized here\nint synchronizedAt;")).isFalse();
-    assertThat(isSynchronized("/** synchronized */ String s = \"synchronized \\\" x\";")).isFalse();
   }
 }

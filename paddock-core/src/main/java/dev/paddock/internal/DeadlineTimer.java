@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -90,7 +89,7 @@ public final class DeadlineTimer {
   }
 
   private final class DeadlineQueue {
-    private final ShortLock lock = new ShortLock();
+    private final Object lock = new Object();
     private final ArrayDeque<Deadline> pendingDeadlines = new ArrayDeque<>();
     private final List<Deadline> extendedDeadlines = new ArrayList<>();
     private long nextExtensionEndNanos;
@@ -99,8 +98,7 @@ public final class DeadlineTimer {
 
     void add(Deadline deadline) {
       boolean arm = false;
-      lock.lock();
-      try {
+      synchronized (lock) {
         while (!pendingDeadlines.isEmpty() && pendingDeadlines.peek().isDone()) {
           pendingDeadlines.poll();
         }
@@ -109,8 +107,6 @@ public final class DeadlineTimer {
           timerScheduled = true;
           arm = true;
         }
-      } finally {
-        lock.unlock();
       }
       if (arm) {
         scheduleNextCheck(timeoutNanos);
@@ -128,8 +124,7 @@ public final class DeadlineTimer {
       List<Deadline> due = new ArrayList<>();
       long now = env.nanoTime();
       long next = Long.MAX_VALUE;
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (now - plannedNanos > JVM_PAUSE_THRESHOLD_NANOS) {
           long grace = Math.min(now - plannedNanos, timeoutNanos);
           pauseGraceEndNanos = now + Math.max(grace, pauseGraceEndNanos - now);
@@ -153,8 +148,6 @@ public final class DeadlineTimer {
           next = Math.min(next, nextExtensionEndNanos - now);
         }
         timerScheduled = next != Long.MAX_VALUE;
-      } finally {
-        lock.unlock();
       }
       if (next != Long.MAX_VALUE) {
         scheduleNextCheck(next);
@@ -179,14 +172,11 @@ public final class DeadlineTimer {
 
     void expireAll() {
       List<Deadline> all;
-      lock.lock();
-      try {
+      synchronized (lock) {
         all = new ArrayList<>(extendedDeadlines);
         all.addAll(pendingDeadlines);
         extendedDeadlines.clear();
         pendingDeadlines.clear();
-      } finally {
-        lock.unlock();
       }
       all.forEach(Deadline::expire);
     }

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.StoreKey;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It keeps only the {@linkplain LongKeys digest} of a long {@link StoreKey}.
  */
 public final class LruMap<K, V> {
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final Map<Object, V> entries = new LinkedHashMap<>(0, 0.75f, true);
   private final long maxWeight;
   private final ToIntFunction<V> weigher;
@@ -46,20 +45,14 @@ public final class LruMap<K, V> {
       return null;
     }
     Object id = identify(key);
-    lock.lock();
-    try {
+    synchronized (lock) {
       return entries.get(id);
-    } finally {
-      lock.unlock();
     }
   }
 
   public List<V> values() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return List.copyOf(entries.values());
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -107,12 +100,9 @@ public final class LruMap<K, V> {
   }
 
   private void updateUnderLock(Runnable change) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       change.run();
       empty = entries.isEmpty();
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -9,7 +9,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -27,7 +26,7 @@ public final class RetryingStoreOpener<S> {
   private final Environment env;
   private final Supplier<S> openStore;
   private final Consumer<S> closeUnusedStore;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final AtomicReference<@Nullable Runnable> deferredAttempt = new AtomicReference<>();
   private volatile @Nullable S openedStore;
   private volatile @Nullable RuntimeException lastFailure;
@@ -197,14 +196,11 @@ public final class RetryingStoreOpener<S> {
 
   private boolean keepUnlessClosed(S store) {
     boolean late;
-    lock.lock();
-    try {
+    synchronized (lock) {
       late = closed;
       if (!late) {
         openedStore = store;
       }
-    } finally {
-      lock.unlock();
     }
     if (late) {
       closeUnusedStore.accept(store);
@@ -213,11 +209,8 @@ public final class RetryingStoreOpener<S> {
   }
 
   public boolean isClosed() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return closed;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -236,12 +229,9 @@ public final class RetryingStoreOpener<S> {
 
   /** Stops retrying. Returns the store for the caller to close, or null if it never opened. */
   public @Nullable S stopRetrying() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       closed = true;
       return openedStore;
-    } finally {
-      lock.unlock();
     }
   }
 }

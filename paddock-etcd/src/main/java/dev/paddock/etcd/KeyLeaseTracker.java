@@ -6,7 +6,6 @@ package dev.paddock.etcd;
 
 import dev.paddock.spi.Environment;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks which etcd lease a held key is on, and how long the key must live. Thread-safe. */
@@ -25,7 +24,7 @@ final class KeyLeaseTracker {
   record LeaseMove(long id, long ttlMillis) {}
 
   private final Environment environment;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private long etcdLeaseId;
   private long requestedTtlSeconds;
   private long mustLiveUntilNanos;
@@ -46,37 +45,28 @@ final class KeyLeaseTracker {
 
   /** Returns the etcd lease that the key was last known to be on. */
   long etcdLeaseId() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return etcdLeaseId;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Records an extension, and returns how many more milliseconds the key must live. */
   long recordExtension(long leaseMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       long now = environment.nanoTime();
       long nanos = Math.max(mustLiveUntilNanos - now, TimeUnit.MILLISECONDS.toNanos(leaseMillis));
       mustLiveUntilNanos = now + nanos;
       return (nanos + 999_999) / 1_000_000;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Returns the etcd lease to keep alive, or 0 if the key must move to a new etcd lease. */
   long leaseToKeepAlive(long leaseMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return lastCompletedMoveId == lastStartedMoveId
               && ceilSeconds(leaseMillis) == requestedTtlSeconds
           ? etcdLeaseId
           : 0;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -86,26 +76,20 @@ final class KeyLeaseTracker {
    * so it cannot undo a move that begins later.
    */
   @Nullable LeaseMove beginMove(long leaseMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return movesForbidden
           ? null
           : new LeaseMove(++lastStartedMoveId, recordExtension(leaseMillis));
-    } finally {
-      lock.unlock();
     }
   }
 
   void completeMove(LeaseMove move, long newLease) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (move.id() == lastStartedMoveId) {
         lastCompletedMoveId = lastStartedMoveId;
         etcdLeaseId = newLease;
         requestedTtlSeconds = ceilSeconds(move.ttlMillis());
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -114,11 +98,8 @@ final class KeyLeaseTracker {
    * the key's final TTL, which an extension in progress must not overwrite.
    */
   void forbidMoves() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       movesForbidden = true;
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -7,7 +7,6 @@ package dev.paddock.etcd;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseReply;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** The in-memory state of one attempt to acquire a lock, from its request to its release. */
@@ -21,7 +20,7 @@ final class LockAttempt {
     ABANDONED
   }
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private State state = State.AWAITING_LEASE;
   private @Nullable KeyLeaseTracker leaseTracker;
   private long initialTtlSeconds;
@@ -43,8 +42,7 @@ final class LockAttempt {
 
   /** Records the granted etcd lease. Returns false if the attempt has been abandoned. */
   boolean tryBeginKeyWrite(KeyLeaseTracker tracker, long seconds) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       leaseTracker = tracker;
       initialTtlSeconds = seconds;
       if (state != State.AWAITING_LEASE) {
@@ -52,35 +50,27 @@ final class LockAttempt {
       }
       state = State.WRITING_KEY;
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   LeaseReply markHeld(long createRevision, long validMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       fencingToken = createRevision;
       if (state == State.WRITING_KEY) {
         state = State.HELD;
       }
       return new LeaseReply(LeaseReply.Status.GRANTED, createRevision, validMillis);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Cancels the write of the lock's key if it is still unsent. Returns the previous state. */
   State abandonIfUnsent() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       State before = state;
       if (before == State.AWAITING_LEASE) {
         state = State.ABANDONED;
       }
       return before;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -90,30 +80,21 @@ final class LockAttempt {
   }
 
   @Nullable KeyLeaseTracker leaseTracker() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return leaseTracker;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Returns the first etcd lease's TTL, which a release needs to rebuild the key's value. */
   long initialTtlSeconds() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return initialTtlSeconds;
-    } finally {
-      lock.unlock();
     }
   }
 
   long fencingToken() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return fencingToken;
-    } finally {
-      lock.unlock();
     }
   }
 }

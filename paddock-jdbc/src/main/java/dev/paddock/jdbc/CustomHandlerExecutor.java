@@ -4,7 +4,6 @@
  */
 package dev.paddock.jdbc;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -34,7 +33,7 @@ final class CustomHandlerExecutor {
 
   private final Outbox.CustomHandler handler;
   private final Environment env;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final Map<Arguments, Call> waiting = new LinkedHashMap<>();
   private final Set<Arguments> running = new HashSet<>();
 
@@ -77,22 +76,16 @@ final class CustomHandlerExecutor {
    * call instead. If there is no such call and the queue is full, returns null.
    */
   private @Nullable Call enqueue(Call call) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return waiting.size() < MAX_WAITING_CALLS
           ? waiting.computeIfAbsent(call.arguments, arguments -> call)
           : waiting.get(call.arguments);
-    } finally {
-      lock.unlock();
     }
   }
 
   private void removeFromQueue(Call call) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       waiting.remove(call.arguments, call);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -109,8 +102,7 @@ final class CustomHandlerExecutor {
   }
 
   private @Nullable Call takeStartableCall() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (running.size() < MAX_RUNNING_CALLS) {
         for (Call call : waiting.values()) {
           if (running.add(call.arguments)) {
@@ -119,17 +111,12 @@ final class CustomHandlerExecutor {
         }
       }
       return null;
-    } finally {
-      lock.unlock();
     }
   }
 
   private void freeSlot(Call call) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       running.remove(call.arguments);
-    } finally {
-      lock.unlock();
     }
   }
 

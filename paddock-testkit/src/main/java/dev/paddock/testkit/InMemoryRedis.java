@@ -27,7 +27,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +77,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   private final Environment environment;
   private final InMemoryConnection ownConnection;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final InMemoryChannels channels = new InMemoryChannels(lock);
 
   // The fields in this group are guarded by the lock.
@@ -128,11 +127,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   public RedisTransport connect(String client, Environment clientEnvironment) {
     InMemoryConnection connection =
         new InMemoryConnection(this, channels, client, clientEnvironment);
-    lock.lock();
-    try {
+    synchronized (lock) {
       connections.add(connection);
-    } finally {
-      lock.unlock();
     }
     return connection;
   }
@@ -170,25 +166,19 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * then continues to advance with the environment's.
    */
   void setClockMicros(long micros) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       clockOffsetMillis.set(Math.floorDiv(micros, 1000L) - environment.wallMillis());
       // Subtract one microsecond, because nextCommandMicros() adds one.
       lastCommandMicros = micros - 1;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Makes INFO report a real server's values, for tests that compare the two servers' replies. */
   void setServerInfo(String realRunId, long realStartMillis, String realMode) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       runId = realRunId;
       startedAtMillis = realStartMillis;
       redisMode = realMode;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -226,11 +216,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Clears the script cache, as {@code SCRIPT FLUSH} does. */
   public void scriptFlush() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       scripts.clear();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -242,11 +229,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   /** Simulates the loss of all connections. Requests in progress fail with an unknown outcome. */
   public void dropConnections() {
     List<InMemoryConnection> all;
-    lock.lock();
-    try {
+    synchronized (lock) {
       all = List.copyOf(connections);
-    } finally {
-      lock.unlock();
     }
     all.forEach(connection -> connection.failPending("the connection was lost"));
   }
@@ -264,11 +248,8 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Takes a snapshot of all keys, for {@link #restart(Saved)} or {@link #resume}. */
   public Saved save() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return new Saved(keyspace.copy(), runId);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -289,15 +270,12 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * resent them after reconnecting.
    */
   public void restart(Saved saved) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       keyspace.copyFrom(saved.keys);
       scripts.clear();
       runId = newRunId();
       startedAtMillis = clockMillis();
       pausedUntilMillis = 0;
-    } finally {
-      lock.unlock();
     }
     dropConnections();
   }
@@ -309,12 +287,9 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * @param saved a snapshot of this or another server
    */
   public void resume(Saved saved) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       keyspace.copyFrom(saved.keys);
       runId = saved.runId;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -357,21 +332,15 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
 
   /** Returns the current state of a key, or null if it does not exist. */
   public @Nullable KeyState state(StoreKey key) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return keyspace.keyState(key, clockMillis());
-    } finally {
-      lock.unlock();
     }
   }
 
   @Override
   public Map<StoreKey, KeyState> snapshot() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return keyspace.snapshot(clockMillis());
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -380,21 +349,15 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
    * scripts are not counted.
    */
   public Map<String, Long> commandCounts() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return Map.copyOf(countsByCommand);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Resets the command counts to zero. */
   public void resetCommandCounts() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       countsByCommand.clear();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -427,8 +390,7 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private ExecutionResult executeUnderLock(LockedOperation operation) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       List<RedisKeyspace.PubSubMessage> messages = new ArrayList<>();
       try {
         return new ExecutionResult(operation.run(messages), null, messages);
@@ -436,8 +398,6 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
         // Messages that a script published before it failed are still delivered.
         return new ExecutionResult(null, e, messages);
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -575,22 +535,16 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   private @Nullable String scriptText(String sha1) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return scripts.textOf(sha1);
-    } finally {
-      lock.unlock();
     }
   }
 
   RedisRequest newRequest(
       String client, String name, @Nullable String script, byte[][] keys, byte[][] args) {
     long number;
-    lock.lock();
-    try {
+    synchronized (lock) {
       number = ++lastRequestNumber;
-    } finally {
-      lock.unlock();
     }
     return new RedisRequest(number, client, name, script, List.of(keys), List.of(args));
   }
@@ -631,20 +585,14 @@ public final class InMemoryRedis implements RedisTransport, RedisConsole {
   }
 
   void countCommand(String name) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       countsByCommand.merge(name, 1L, Long::sum);
-    } finally {
-      lock.unlock();
     }
   }
 
   void disconnect(InMemoryConnection connection) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       connections.remove(connection);
-    } finally {
-      lock.unlock();
     }
   }
 

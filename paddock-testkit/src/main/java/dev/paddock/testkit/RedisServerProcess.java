@@ -64,7 +64,7 @@ public final class RedisServerProcess implements AutoCloseable {
   private static final ReentrantLock EXTRACTION_LOCK = new ReentrantLock();
   private static @Nullable Path extractedBinary;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final List<String> launchCommand;
   private final List<String> extraArguments;
   private final @Nullable String sentinelConfiguration;
@@ -196,21 +196,15 @@ public final class RedisServerProcess implements AutoCloseable {
 
   /** Returns the ID of the current or most recent process. */
   public long pid() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return requireNonNull(process, "process").pid();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Returns whether the process is alive. A paused process counts as running. */
   public boolean isRunning() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return process != null && process.isAlive();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -221,14 +215,11 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws StoreException if the server can't be reached
    */
   public RedisCommands console() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (console == null || console.isClosed()) {
         console = connect();
       }
       return console;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -293,8 +284,7 @@ public final class RedisServerProcess implements AutoCloseable {
    * @throws IllegalStateException if it fails to start, or this object is closed
    */
   public void restart() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       kill();
       if (closed) {
         throw new IllegalStateException("the server was closed");
@@ -305,23 +295,18 @@ public final class RedisServerProcess implements AutoCloseable {
           throw startupFailure("failed to restart on port " + port);
         }
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Kills the process and deletes its directory. Calling it again has no effect. */
   @Override
   public void close() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (closed) {
         return;
       }
       closed = true;
       terminate(false);
-    } finally {
-      lock.unlock();
     }
     Ports.release(port);
     deleteFolder();
@@ -334,13 +319,10 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   private void launchFirst() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (!launch()) {
         throw startupFailure("failed to start");
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -424,8 +406,7 @@ public final class RedisServerProcess implements AutoCloseable {
   }
 
   private void terminate(boolean gracefully) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (console != null) {
         console.close();
         console = null;
@@ -447,8 +428,6 @@ public final class RedisServerProcess implements AutoCloseable {
       if (!awaitExit(running)) {
         throw new IllegalStateException("process " + running.pid() + " did not exit");
       }
-    } finally {
-      lock.unlock();
     }
   }
 

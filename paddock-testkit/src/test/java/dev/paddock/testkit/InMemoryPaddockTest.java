@@ -78,8 +78,8 @@ final class InMemoryPaddockTest {
       Cache<String, String> second =
           memory.newProcess().cache("c", Codecs.string()).loader((String key) -> key).build();
       for (int i = 0; i < 20; i++) {
-        var unusedFirst = first.getAsync("k" + i % 3);
-        var unusedSecond = second.getAsync("k" + i % 4);
+        var _ = first.getAsync("k" + i % 3);
+        var _ = second.getAsync("k" + i % 4);
         memory.environment().advance(Duration.ofMillis(400));
       }
     }

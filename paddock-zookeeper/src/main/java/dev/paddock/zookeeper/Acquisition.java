@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +29,7 @@ final class Acquisition {
   private final Session session;
   private final Environment environment;
   private final Runnable onExpiry;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final List<Consumer<LossWatch.Signal>> lossWatchers = new ArrayList<>();
   private final AtomicBoolean releaseRetryScheduled = new AtomicBoolean();
   private boolean held;
@@ -70,18 +69,14 @@ final class Acquisition {
   }
 
   long token() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return token;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Records that the node was created. Returns false if this acquisition has already ended. */
   boolean markHeld(long czxid, long leaseMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (hasEnded) {
         return false;
       }
@@ -90,15 +85,12 @@ final class Acquisition {
       expiresAtNanos = environment.nanoTime() + leaseMillis * 1_000_000L;
       scheduleExpiry();
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Postpones the expiry, and never brings it forward. Returns false if the lease has ended. */
   boolean extend(long leaseMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (hasEnded) {
         return false;
       }
@@ -107,8 +99,6 @@ final class Acquisition {
         expiresAtNanos = end;
       }
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -123,8 +113,7 @@ final class Acquisition {
   }
 
   private void onExpiryTimer() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (hasEnded) {
         return;
       }
@@ -133,32 +122,24 @@ final class Acquisition {
         return;
       }
       hasEnded = true;
-    } finally {
-      lock.unlock();
     }
     onExpiry.run();
   }
 
   void markEnded() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       hasEnded = true;
       if (expiryTimer != null) {
         expiryTimer.cancel();
         expiryTimer = null;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Returns the time until the lease expires, or 0 if it is not held. */
   long remainingNanos() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return held && !hasEnded ? Math.max(0, expiresAtNanos - environment.nanoTime()) : 0;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -168,42 +149,30 @@ final class Acquisition {
    * pass the owner check, and the slower one could then delete the next holder's node.
    */
   CompletableFuture<Boolean> startOrJoinRelease(CompletableFuture<Boolean> newRelease) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (latestRelease == null || latestRelease.isCompletedExceptionally()) {
         latestRelease = newRelease;
       }
       return latestRelease;
-    } finally {
-      lock.unlock();
     }
   }
 
   void addWatcher(Consumer<LossWatch.Signal> watcher) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       lossWatchers.add(watcher);
-    } finally {
-      lock.unlock();
     }
   }
 
   void removeWatcher(Consumer<LossWatch.Signal> watcher) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       lossWatchers.remove(watcher);
-    } finally {
-      lock.unlock();
     }
   }
 
   void notifyWatchers(LossWatch.Signal signal) {
     List<Consumer<LossWatch.Signal>> snapshot;
-    lock.lock();
-    try {
+    synchronized (lock) {
       snapshot = List.copyOf(lossWatchers);
-    } finally {
-      lock.unlock();
     }
     snapshot.forEach(watcher -> watcher.accept(signal));
   }

@@ -10,7 +10,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.curator.utils.ZookeeperFactory;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
@@ -92,29 +91,23 @@ final class DetachableZooKeeper extends ZooKeeper {
    * request another client even during its own shutdown.
    */
   static final class Factory implements ZookeeperFactory {
-    private final ReentrantLock lock = new ReentrantLock();
+    private final Object lock = new Object();
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean closed;
 
     /** Returns false once closed, or if the application gave Curator another ZookeeperFactory. */
     boolean isInUse() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         return !clients.isEmpty();
-      } finally {
-        lock.unlock();
       }
     }
 
     void detachAllAndClose() {
       List<DetachableZooKeeper> left;
-      lock.lock();
-      try {
+      synchronized (lock) {
         closed = true;
         left = List.copyOf(clients);
         clients.clear();
-      } finally {
-        lock.unlock();
       }
       for (DetachableZooKeeper client : left) {
         if (client.getState().isAlive()) {
@@ -138,8 +131,7 @@ final class DetachableZooKeeper extends ZooKeeper {
         ZKClientConfig config)
         throws Exception {
       // It is safe to create the client under the lock, because its constructor does not wait.
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (closed) {
           throw new IllegalStateException("the lease store on ZooKeeper is closed");
         }
@@ -153,8 +145,6 @@ final class DetachableZooKeeper extends ZooKeeper {
         clients.removeIf(former -> !former.getState().isAlive());
         clients.add(client);
         return client;
-      } finally {
-        lock.unlock();
       }
     }
   }

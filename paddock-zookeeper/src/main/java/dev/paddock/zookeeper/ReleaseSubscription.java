@@ -7,7 +7,6 @@ package dev.paddock.zookeeper;
 import dev.paddock.spi.HintSubscription;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
@@ -25,7 +24,7 @@ final class ReleaseSubscription implements HintSubscription {
   private final Runnable onClose;
   private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
   private final Watcher watcher = this::onEvent;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private boolean closed;
   private @Nullable Session watchedSession;
 
@@ -40,14 +39,11 @@ final class ReleaseSubscription implements HintSubscription {
   @SuppressWarnings("ReferenceEquality") // Each session has exactly one instance.
   void ensureWatching() {
     Session session = sessionTracker.current();
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (closed || session == null || watchedSession == session) {
         return;
       }
       watchedSession = session;
-    } finally {
-      lock.unlock();
     }
     setWatch(session);
   }
@@ -60,12 +56,9 @@ final class ReleaseSubscription implements HintSubscription {
       } else if (ZkErrors.hasCode(error, KeeperException.Code.NONODE)) {
         onWatchSet(true);
       } else {
-        lock.lock();
-        try {
+        synchronized (lock) {
           // Forget the session, so that ensureWatching() retries after a reconnect.
           watchedSession = null;
-        } finally {
-          lock.unlock();
         }
         ready.complete(false);
       }
@@ -79,24 +72,18 @@ final class ReleaseSubscription implements HintSubscription {
   }
 
   private boolean isClosed() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return closed;
-    } finally {
-      lock.unlock();
     }
   }
 
   private void onEvent(WatchedEvent event) {
     Session session;
-    lock.lock();
-    try {
+    synchronized (lock) {
       session = watchedSession;
       if (closed || session == null || event.getType() == Watcher.Event.EventType.None) {
         return;
       }
-    } finally {
-      lock.unlock();
     }
     if (event.getType() == Watcher.Event.EventType.NodeDeleted) {
       onRelease.run();
@@ -112,15 +99,12 @@ final class ReleaseSubscription implements HintSubscription {
   @Override
   public void close() {
     Session session;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (closed) {
         return;
       }
       closed = true;
       session = watchedSession;
-    } finally {
-      lock.unlock();
     }
     ready.complete(false);
     onClose.run();

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.ReentrantLock;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Op;
@@ -33,7 +32,7 @@ final class Session {
   private final Duration sessionTimeout;
   private final Environment environment;
   private final Duration commandTimeout;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final SessionExpiryTracker expiryTracker;
 
   /** Wraps a client that last contacted the leader at {@code leaderContactNanos} or later. */
@@ -123,20 +122,14 @@ final class Session {
   }
 
   private void recordReply(long sentNanos) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       expiryTracker.recordReply(sentNanos);
-    } finally {
-      lock.unlock();
     }
   }
 
   private <T> WriteResult<T> recordWrite(T value, long sentNanos) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return new WriteResult<>(value, expiryTracker.recordWrite(sentNanos));
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.cache;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.protocol.Generation;
 import dev.paddock.spi.Environment;
 import java.util.HashSet;
@@ -35,14 +34,13 @@ final class GenerationCache {
   private static final class Shard {
     volatile @Nullable GenerationRead latestRead;
     volatile boolean needsReadPerKey;
-    private final ShortLock lock = new ShortLock();
+    private final Object lock = new Object();
     private final Set<Long> seenGenerationIds = new HashSet<>();
     private long currentGenerationId;
 
     /** If an earlier generation reappears, treats the shard as a proxy for several servers. */
     Generation observe(Generation generation) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (seenGenerationIds.size() >= MAX_SHARDS) {
           seenGenerationIds.clear();
         }
@@ -53,8 +51,6 @@ final class GenerationCache {
           needsReadPerKey = true;
         }
         return generation;
-      } finally {
-        lock.unlock();
       }
     }
   }

@@ -11,7 +11,6 @@ import dev.paddock.StoreException;
 import dev.paddock.internal.EventDispatcher;
 import dev.paddock.internal.StoreCallback;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.protocol.BarrierRequest;
 import dev.paddock.internal.protocol.MarkerStore;
 import dev.paddock.internal.protocol.MarkerStore.Marker;
@@ -127,7 +126,7 @@ public final class BarrierCache {
   private final CachedBarrier cacheBarrier = new CachedBarrier();
   private volatile long notificationGapAtNanos;
 
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private boolean readInFlight; // guarded by lock
   private ReadBatch nextBatch = new ReadBatch(); // guarded by lock
 
@@ -286,13 +285,10 @@ public final class BarrierCache {
   }
 
   private void refreshInBackground(List<String> tags) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (readInFlight) {
         return;
       }
-    } finally {
-      lock.unlock();
     }
     fetchTimestamps(tags, _ -> {});
   }
@@ -340,8 +336,7 @@ public final class BarrierCache {
   /** Reads the timestamps of the tags and the cache. The callback gets the failure, or null. */
   public void fetchTimestamps(List<String> tags, Consumer<@Nullable StoreException> then) {
     ReadBatch now = null;
-    lock.lock();
-    try {
+    synchronized (lock) {
       nextBatch.labels.add(CACHE_LABEL);
       tags.forEach(tag -> nextBatch.labels.add(labelOf(tag)));
       nextBatch.callbacks.add(then);
@@ -350,8 +345,6 @@ public final class BarrierCache {
         now = nextBatch;
         nextBatch = new ReadBatch();
       }
-    } finally {
-      lock.unlock();
     }
     if (now != null) {
       send(now);
@@ -430,16 +423,13 @@ public final class BarrierCache {
       return;
     }
     ReadBatch following = null;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (nextBatch.callbacks.isEmpty()) {
         readInFlight = false;
       } else {
         following = nextBatch;
         nextBatch = new ReadBatch();
       }
-    } finally {
-      lock.unlock();
     }
     // Send the next batch first, so that it does not wait for these callbacks.
     if (following != null) {

@@ -6,7 +6,6 @@ package dev.paddock.internal.entry;
 
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.internal.protocol.ChangeLogRequest;
 import dev.paddock.spi.Environment;
@@ -54,7 +53,7 @@ final class BatchedChangeLog {
   private final Environment env;
   private final Function<List<ChangeLogRequest>, CompletionStage<List<Long>>> sendBatch;
   private final long writerIdBase;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final ArrayDeque<QueuedRequest> queue = new ArrayDeque<>();
   private boolean sending;
   private volatile @Nullable ClockSample bestClockSample;
@@ -119,16 +118,13 @@ final class BatchedChangeLog {
   private void submit(List<QueuedRequest> requests) {
     boolean full;
     boolean idle;
-    lock.lock();
-    try {
+    synchronized (lock) {
       full = queue.size() >= MAX_QUEUED;
       idle = !sending;
       if (!full) {
         queue.addAll(requests);
         sending = true;
       }
-    } finally {
-      lock.unlock();
     }
     if (full) {
       fail(requests, StoreFailures.noEffect("too many commands are queued for the change log"));
@@ -139,16 +135,13 @@ final class BatchedChangeLog {
 
   private List<QueuedRequest> dequeueUpTo(int maxCount) {
     List<QueuedRequest> taken = new ArrayList<>();
-    lock.lock();
-    try {
+    synchronized (lock) {
       while (taken.size() < maxCount && !queue.isEmpty()) {
         taken.add(queue.remove());
       }
       // Only the failure handler in sendNext() asks for more than BATCH_SIZE. Keep `sending` set in
       // that case, because the handler is about to call sendNext() again.
       sending = !taken.isEmpty() || maxCount > BATCH_SIZE;
-    } finally {
-      lock.unlock();
     }
     return taken;
   }

@@ -7,7 +7,6 @@ package dev.paddock.internal.entry;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.StoreCallback;
-import dev.paddock.internal.async.ShortLock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -19,20 +18,17 @@ import java.util.function.Consumer;
  * command, so nobody gets the reply to a command that was sent before their call.
  */
 final class CommandCoalescer<T> {
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   private final Map<String, List<StoreCallback<T>>> waitersForNextRun = new HashMap<>();
 
   void send(String id, Consumer<StoreCallback<T>> command, StoreCallback<T> then) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       List<StoreCallback<T>> next = waitersForNextRun.putIfAbsent(id, new ArrayList<>());
       if (next != null) {
         next.add(then);
         return;
       }
-    } finally {
-      lock.unlock();
     }
     run(id, command, List.of(then));
   }
@@ -52,15 +48,12 @@ final class CommandCoalescer<T> {
   }
 
   private List<StoreCallback<T>> takeQueuedCallers(String id, boolean sendAgain) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       List<StoreCallback<T>> next = requireNonNull(waitersForNextRun.remove(id));
       if (sendAgain && !next.isEmpty()) {
         waitersForNextRun.put(id, new ArrayList<>());
       }
       return next;
-    } finally {
-      lock.unlock();
     }
   }
 }

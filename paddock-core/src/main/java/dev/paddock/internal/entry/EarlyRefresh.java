@@ -7,7 +7,6 @@ package dev.paddock.internal.entry;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.EventDispatcher;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.spi.Environment;
 import java.time.Duration;
@@ -30,7 +29,7 @@ public final class EarlyRefresh {
   private final double xFetchBeta;
   private final double refreshAtFraction;
 
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private int sampledRefreshes;
   private double ttlFractionLeftSum;
   private boolean warned;
@@ -86,8 +85,7 @@ public final class EarlyRefresh {
     }
     long span = ttlMillis(entry);
     double mean;
-    lock.lock();
-    try {
+    synchronized (lock) {
       ttlFractionLeftSum += Math.max(0, entry.softExpiryMillis() - nowMillis) / (double) span;
       sampledRefreshes++;
       if (sampledRefreshes < REFRESHES_PER_SAMPLE) {
@@ -103,8 +101,6 @@ public final class EarlyRefresh {
       }
       warned = true;
       lastWarningNanos = now;
-    } finally {
-      lock.unlock();
     }
     events.emit(
         new CacheEvent.RefreshTooEarly(

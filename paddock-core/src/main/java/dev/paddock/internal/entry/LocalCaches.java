@@ -5,7 +5,6 @@
 package dev.paddock.internal.entry;
 
 import dev.paddock.CacheConfiguration;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
@@ -47,7 +46,7 @@ public final class LocalCaches<K, V> implements ChangeListener {
   private final AtomicLong clearCount = new AtomicLong();
 
   /** Makes a check of {@link #invalidationCount} and the write that follows it atomic. */
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   private final AtomicBoolean subscribedForFullStore = new AtomicBoolean();
   private volatile long unsubscribeAtNanos;
@@ -147,13 +146,10 @@ public final class LocalCaches<K, V> implements ChangeListener {
   }
 
   private void runUnlessInvalidated(StoreKey key, long stamp, Runnable write) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (stamp == invalidationCount(key)) {
         write.run();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -167,14 +163,11 @@ public final class LocalCaches<K, V> implements ChangeListener {
 
   @Override
   public void changed(StoreKey key) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       AtomicLongArray changes =
           Objects.requireNonNullElseGet(invalidationCounters, () -> new AtomicLongArray(STRIPES));
       changes.incrementAndGet(stripe(key));
       invalidationCounters = changes;
-    } finally {
-      lock.unlock();
     }
     dropLocalCopies(key);
   }
@@ -189,11 +182,8 @@ public final class LocalCaches<K, V> implements ChangeListener {
 
   @Override
   public void missed() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       clearCount.incrementAndGet();
-    } finally {
-      lock.unlock();
     }
     outageValues.clear();
     failures.clear();

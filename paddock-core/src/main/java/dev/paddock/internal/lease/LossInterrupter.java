@@ -5,7 +5,6 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Interrupts work whose lease is lost. Begin and end it on the thread that runs the work. */
@@ -16,7 +15,7 @@ public final class LossInterrupter {
   private final @Nullable LossInterrupter outer = CURRENT.get();
   private final Lease lease;
   private final boolean enabled;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private volatile boolean interrupted;
   private boolean ended;
 
@@ -32,14 +31,11 @@ public final class LossInterrupter {
   }
 
   public void interrupt() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (!ended && !interrupted) {
         interrupted = true;
         thread.interrupt();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -49,11 +45,8 @@ public final class LossInterrupter {
    */
   public void end() {
     CURRENT.set(outer);
-    lock.lock();
-    try {
+    synchronized (lock) {
       ended = true;
-    } finally {
-      lock.unlock();
     }
     if (!interrupted || !Thread.interrupted()) {
       return;

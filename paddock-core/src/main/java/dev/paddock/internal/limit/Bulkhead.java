@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.limit;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.store.EngineContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ public final class Bulkhead {
 
   private final int maxRunning;
   private final int maxQueued;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final ArrayDeque<Ticket> queue = new ArrayDeque<>();
   private int running;
   private int runningWithoutConnection;
@@ -62,12 +61,9 @@ public final class Bulkhead {
      * in the process-wide limit. A limit of 1 reserves nothing.
      */
     public void reservePermit() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         hasReservedPermit = maxRunning > 1;
         cacheHasReservedPermit = cacheMaxRunning > 1;
-      } finally {
-        lock.unlock();
       }
     }
 
@@ -98,8 +94,7 @@ public final class Bulkhead {
         ticket.state = State.UNCOUNTED;
         return ticket;
       }
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (canAdmit(ticket)) {
           ticket.admit();
         } else if (queue.size() < maxQueued && cacheQueued < cacheMaxQueued) {
@@ -109,8 +104,6 @@ public final class Bulkhead {
         } else {
           return null;
         }
-      } finally {
-        lock.unlock();
       }
       return ticket;
     }
@@ -159,14 +152,11 @@ public final class Bulkhead {
     /** Lets a queued load use the permit that is reserved for loads with a database connection. */
     public void markHasDbConnection() {
       List<Ticket> next = List.of();
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (state == State.QUEUED) {
           hasDbConnection = true;
           next = admitNext();
         }
-      } finally {
-        lock.unlock();
       }
       next.forEach(ticket -> ticket.onAdmitted.run());
     }
@@ -182,8 +172,7 @@ public final class Bulkhead {
         return;
       }
       List<Ticket> next = List.of();
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (state == State.ADMITTED) {
           adjustRunning(-1);
           next = admitNext();
@@ -192,8 +181,6 @@ public final class Bulkhead {
           queue.remove(this);
         }
         state = State.RELEASED;
-      } finally {
-        lock.unlock();
       }
       next.forEach(ticket -> ticket.onAdmitted.run());
     }

@@ -4,7 +4,6 @@
  */
 package dev.paddock.internal.limit;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import java.util.concurrent.TimeUnit;
 
@@ -26,7 +25,7 @@ public final class TimeoutTracker {
   private static final int RECOVERY_EXPIRY_FACTOR = 2;
 
   private final Environment env;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private volatile long lastTimeoutDurationNanos;
   private volatile long lastTimeoutAtNanos;
   private volatile int expiryFactor;
@@ -42,8 +41,7 @@ public final class TimeoutTracker {
     if (!timedOut && netTimeouts == 0) {
       return;
     }
-    lock.lock();
-    try {
+    synchronized (lock) {
       double before = isLastTimeoutRecent() ? netTimeouts : 0;
       if (timedOut) {
         lastTimeoutDurationNanos = Math.max(loadNanos, MIN_TIMEOUT_NANOS);
@@ -52,8 +50,6 @@ public final class TimeoutTracker {
       expiryFactor = timedOut ? IDLE_EXPIRY_FACTOR : RECOVERY_EXPIRY_FACTOR;
       double share = (double) loadNanos / lastTimeoutDurationNanos;
       netTimeouts = Math.max(0, Math.min(before + (timedOut ? share : -share), MAX_NET_TIMEOUTS));
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -5,7 +5,6 @@
 package dev.paddock.internal.store;
 
 import dev.paddock.internal.LongKeys;
-import dev.paddock.internal.async.ShortLock;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.function.Predicate;
@@ -18,7 +17,7 @@ public final class LongKeyBudget<T> {
   private static final long MAX_BYTES = 32 << 20;
 
   private final Predicate<T> isQueued;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   /** The queued long keys. They are held weakly, because the queue does not report removals. */
   private final Map<T, Integer> lengthByKey = new WeakHashMap<>();
@@ -37,8 +36,7 @@ public final class LongKeyBudget<T> {
     if (!LongKeys.isLong(length) || isQueued.test(key)) {
       return true;
     }
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (reservedBytes + length > MAX_BYTES) {
         lengthByKey.keySet().removeIf(isQueued.negate());
         reservedBytes = lengthByKey.values().stream().mapToLong(Integer::longValue).sum();
@@ -51,8 +49,6 @@ public final class LongKeyBudget<T> {
       lengthByKey.put(key, length);
       reservedBytes += length;
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -34,7 +34,6 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Runs experiments in sequence and always cleans up, even after Ctrl-C. */
@@ -51,7 +50,7 @@ final class Demo implements AutoCloseable {
   private final PrintStream progress;
   private final Journal journal;
   private final String prefix = "paddock-demo:" + Long.toString(WallClock.nowMicros(), 36) + ":";
-  private final ReentrantLock closeLock = new ReentrantLock();
+  private final Object closeLock = new Object();
   private final Deque<AutoCloseable> toClose = new ArrayDeque<>();
   private final Thread shutdownHook = new Thread(this::closeAtExit, "paddock-demo-exit");
   private final RedisConnection redis;
@@ -120,11 +119,8 @@ final class Demo implements AutoCloseable {
   }
 
   private <T extends AutoCloseable> T closeLater(T resource) {
-    closeLock.lock();
-    try {
+    synchronized (closeLock) {
       toClose.push(resource);
-    } finally {
-      closeLock.unlock();
     }
     return resource;
   }
@@ -357,8 +353,7 @@ final class Demo implements AutoCloseable {
   }
 
   private void closeAll() {
-    closeLock.lock();
-    try {
+    synchronized (closeLock) {
       while (!toClose.isEmpty()) {
         AutoCloseable next = toClose.pop();
         try {
@@ -369,8 +364,6 @@ final class Demo implements AutoCloseable {
           progress.println(Quoting.printableLines("Cleaning up: " + e.getMessage()));
         }
       }
-    } finally {
-      closeLock.unlock();
     }
   }
 }

@@ -24,7 +24,6 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveDemo implements AutoCloseable {
   private final PrintStream progress = new PrintStream(new ProgressStream(), true, UTF_8);
-  private final ReentrantLock listenerLock = new ReentrantLock();
+  private final Object listenerLock = new Object();
   private @Nullable Consumer<LiveEvent> currentListener;
   private boolean runStarted;
   private @Nullable Demo demo;
@@ -134,12 +133,9 @@ public final class LiveDemo implements AutoCloseable {
   }
 
   private void setListener(@Nullable Consumer<LiveEvent> listener) {
-    listenerLock.lock();
-    try {
+    synchronized (listenerLock) {
       currentListener = listener;
       runStarted = false;
-    } finally {
-      listenerLock.unlock();
     }
   }
 
@@ -198,34 +194,25 @@ public final class LiveDemo implements AutoCloseable {
   }
 
   private void emitRunStarted(long atMicros) {
-    listenerLock.lock();
-    try {
+    synchronized (listenerLock) {
       runStarted = true;
       emit(new StartLine("begun", atMicros));
-    } finally {
-      listenerLock.unlock();
     }
   }
 
   private void emitIfStarted(EventLine line) {
-    listenerLock.lock();
-    try {
+    synchronized (listenerLock) {
       if (runStarted) {
         emit(line);
       }
-    } finally {
-      listenerLock.unlock();
     }
   }
 
   private void emit(LiveEvent event) {
-    listenerLock.lock();
-    try {
+    synchronized (listenerLock) {
       if (currentListener != null) {
         currentListener.accept(event);
       }
-    } finally {
-      listenerLock.unlock();
     }
   }
 

@@ -19,7 +19,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import redis.clients.jedis.CommandArguments;
 import redis.clients.jedis.Connection;
@@ -54,7 +53,7 @@ final class SentinelRoutes implements Routes {
   /** Threads for Sentinel polls and failovers, which must not queue behind cache commands. */
   private final JedisExecutor sentinelWorkers;
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private volatile Node primary; // written under the lock
   private boolean closed; // guarded by lock
 
@@ -157,14 +156,11 @@ final class SentinelRoutes implements Routes {
     replicaFirstSeenNanos.set(NO_REPLICA_SEEN);
     Node next = newNode(address);
     Node former;
-    lock.lock();
-    try {
+    synchronized (lock) {
       former = closed ? next : primary;
       if (!closed) {
         primary = next;
       }
-    } finally {
-      lock.unlock();
     }
     former.close();
     subscriptions.reconnect();
@@ -198,12 +194,9 @@ final class SentinelRoutes implements Routes {
   @Override
   public void close() {
     Node last;
-    lock.lock();
-    try {
+    synchronized (lock) {
       closed = true;
       last = primary;
-    } finally {
-      lock.unlock();
     }
     sentinelWatch.close();
     sentinelWorkers.close();

@@ -5,7 +5,6 @@
 package dev.paddock.redis.internal;
 
 import dev.paddock.internal.async.Backoff;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import java.util.Set;
@@ -81,7 +80,7 @@ public final class SlotSubscriptions<N> {
     private final int slot;
     private final Consumer<byte[]> onMessage;
     private final CompletableFuture<Boolean> ready = new CompletableFuture<>();
-    private final ShortLock lock = new ShortLock();
+    private final Object lock = new Object();
 
     // Guarded by the lock.
     private long currentAttempt;
@@ -107,16 +106,13 @@ public final class SlotSubscriptions<N> {
     void trySubscribe() {
       N primary = servers.primary(slot);
       long attempt;
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (ended) {
           return;
         }
         attempt = ++currentAttempt;
         server = primary;
         serverSubscription = null;
-      } finally {
-        lock.unlock();
       }
       if (primary == null) {
         servers.refreshTopology();
@@ -139,14 +135,11 @@ public final class SlotSubscriptions<N> {
                 }
               });
       boolean late;
-      lock.lock();
-      try {
+      synchronized (lock) {
         late = ended || attempt != currentAttempt;
         if (!late) {
           serverSubscription = started;
         }
-      } finally {
-        lock.unlock();
       }
       if (late) {
         started.close();
@@ -161,14 +154,11 @@ public final class SlotSubscriptions<N> {
       if (!ok) {
         return;
       }
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (ended || attempt != currentAttempt) {
           return;
         }
         backoff.reset();
-      } finally {
-        lock.unlock();
       }
       if (!ready.complete(true)) {
         onMessage.accept(MISSED_MESSAGES_NOTICE);
@@ -176,15 +166,12 @@ public final class SlotSubscriptions<N> {
     }
 
     private void onLost(long attempt, boolean refused) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (ended || attempt != currentAttempt) {
           return;
         }
         serverSubscription = null;
         ended = refused;
-      } finally {
-        lock.unlock();
       }
       if (refused) {
         subscriptions.remove(this);
@@ -197,11 +184,8 @@ public final class SlotSubscriptions<N> {
 
     private void retryLater(long attempt) {
       long pause;
-      lock.lock();
-      try {
+      synchronized (lock) {
         pause = backoff.nextNanos();
-      } finally {
-        lock.unlock();
       }
       try {
         environment.schedule(
@@ -218,11 +202,8 @@ public final class SlotSubscriptions<N> {
     }
 
     private boolean isCurrent(long attempt) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         return !ended && attempt == currentAttempt;
-      } finally {
-        lock.unlock();
       }
     }
 
@@ -232,16 +213,13 @@ public final class SlotSubscriptions<N> {
         return;
       }
       HintSubscription before;
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (ended || serverSubscription == null || primary.equals(server)) {
           return;
         }
         before = serverSubscription;
         serverSubscription = null;
         currentAttempt++;
-      } finally {
-        lock.unlock();
       }
       before.close();
       trySubscribe();
@@ -255,13 +233,10 @@ public final class SlotSubscriptions<N> {
     @Override
     public void close() {
       HintSubscription last;
-      lock.lock();
-      try {
+      synchronized (lock) {
         ended = true;
         last = serverSubscription;
         serverSubscription = null;
-      } finally {
-        lock.unlock();
       }
       subscriptions.remove(this);
       if (last != null) {

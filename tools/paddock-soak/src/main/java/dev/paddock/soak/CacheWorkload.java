@@ -24,7 +24,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +54,7 @@ final class CacheWorkload {
   private final AtomicLong lastUnprotectedReportNanos =
       new AtomicLong(System.nanoTime() - UNPROTECTED_REPORT_INTERVAL_NANOS);
 
-  private final ReentrantLock bufferedReadsLock = new ReentrantLock();
+  private final Object bufferedReadsLock = new Object();
   private List<long[]> bufferedReads = new ArrayList<>();
 
   CacheWorkload(
@@ -205,26 +204,20 @@ final class CacheWorkload {
   }
 
   private void bufferRead(long[] row) {
-    bufferedReadsLock.lock();
-    try {
+    synchronized (bufferedReadsLock) {
       bufferedReads.add(row);
       if (bufferedReads.size() < MAX_BUFFERED_READS) {
         return;
       }
-    } finally {
-      bufferedReadsLock.unlock();
     }
     flush();
   }
 
   void flush() {
     List<long[]> full;
-    bufferedReadsLock.lock();
-    try {
+    synchronized (bufferedReadsLock) {
       full = bufferedReads;
       bufferedReads = new ArrayList<>();
-    } finally {
-      bufferedReadsLock.unlock();
     }
     messages.accept(new WorkerMessage.Reads(full.stream().flatMapToLong(Arrays::stream).toArray()));
   }

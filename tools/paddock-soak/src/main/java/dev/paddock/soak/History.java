@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Records the workers' messages for one topology and runs the checks on them. Thread-safe. */
@@ -33,7 +32,7 @@ final class History {
 
   private record Call(String worker, int key, long startNanos, long endNanos, long result) {}
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final Map<Integer, List<LoadCheck.Load>> loads = new TreeMap<>();
   private final Map<String, LoadCheck.Load> runningLoads = new HashMap<>();
   private final Map<String, LoadCheck.Load> latestLoads = new HashMap<>();
@@ -68,20 +67,14 @@ final class History {
 
   /** Ignores violations after the given time, when the processes were being shut down. */
   void ignoreAfter(long nanos) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       cutoffNanos = Math.min(cutoffNanos, nanos);
-    } finally {
-      lock.unlock();
     }
   }
 
   void count(String what, long n) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       counts.merge(what, n, Long::sum);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -96,66 +89,48 @@ final class History {
     }
 
     void end(long to) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         for (List<Interval> list : periodLists) {
           list.remove(new Interval(startNanos, Long.MAX_VALUE));
           list.add(new Interval(startNanos, to));
         }
-      } finally {
-        lock.unlock();
       }
     }
   }
 
   /** Starts a period in which servers may lose acknowledged writes. */
   OpenPeriod startDataLoss(long from) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return new OpenPeriod(from, List.of(dataLossPeriods, unstablePeriods));
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Starts a period in which a wrong server clock may expire values and leases early or late. */
   OpenPeriod startClockJump(long from) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return new OpenPeriod(from, List.of(unstablePeriods));
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Returns whether the worker is currently loading under a lease. */
   boolean isLoading(String worker) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return runningLoads.entrySet().stream()
           .anyMatch(each -> each.getKey().startsWith(worker + "/") && each.getValue().leased);
-    } finally {
-      lock.unlock();
     }
   }
 
   boolean mayLoseDataAt(long now) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return Interval.anyOverlaps(dataLossPeriods, now, now);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Records the fault-free period at the end of the run, and the events that must occur in it. */
   void expectRecovery(Interval span, Set<String> expected) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       recoveryPeriod = span;
       expectedInRecovery.addAll(expected);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -174,11 +149,8 @@ final class History {
   }
 
   void addViolation(Violation violation) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       add(violation);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -193,11 +165,8 @@ final class History {
 
   /** Records a worker's message. A replacement worker must have a new name. */
   void record(String worker, WorkerMessage message) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       dispatch(worker, message);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -359,8 +328,7 @@ final class History {
   }
 
   private void checkReads(long until) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       List<Call> left = new ArrayList<>();
       for (Call call : uncheckedCalls) {
         if (call.endNanos >= until) {
@@ -371,8 +339,6 @@ final class History {
       }
       uncheckedCalls = left;
       ackedInvalidations.values().forEach(all -> pruneInvalidations(all, until));
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -428,8 +394,7 @@ final class History {
   /** Runs the remaining checks after the workers have finished. */
   Findings check(FinalValues lastValues) {
     checkReads(Long.MAX_VALUE);
-    lock.lock();
-    try {
+    synchronized (lock) {
       for (List<LoadCheck.Load> ofKey : loads.values()) {
         LoadCheck.Outcome outcome =
             LoadCheck.check(
@@ -463,8 +428,6 @@ final class History {
       counts.put("fenced.lost", lostFenced);
       counts.put("unfenced.lost", lostUnfenced);
       return new Findings(new TreeMap<>(counts), List.copyOf(violations));
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -19,7 +19,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -30,7 +29,7 @@ public final class SoakWorkerCommand implements Callable<Integer> {
   private static final long FLUSH_MILLIS = 200;
   private static final long STOP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  private final ReentrantLock outputLock = new ReentrantLock();
+  private final Object outputLock = new Object();
   private final PrintStream output = System.out;
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final Counters counts = new Counters();
@@ -176,12 +175,9 @@ public final class SoakWorkerCommand implements Callable<Integer> {
 
   private void send(WorkerMessage message) {
     String line = Json.write(message);
-    outputLock.lock();
-    try {
+    synchronized (outputLock) {
       output.println(line);
       output.flush();
-    } finally {
-      outputLock.unlock();
     }
   }
 }

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +43,7 @@ final class WorkerPool implements AutoCloseable {
     }
   }
 
-  private final ReentrantLock startLock = new ReentrantLock();
+  private final Object startLock = new Object();
   private final List<Worker> workers = new ArrayList<>();
   private final List<@Nullable ProxyGroup> proxies = new ArrayList<>();
   private final History history;
@@ -93,8 +92,7 @@ final class WorkerPool implements AutoCloseable {
   }
 
   private Worker startWorker(int slot) throws IOException {
-    startLock.lock();
-    try {
+    synchronized (startLock) {
       if (closed) {
         throw new SoakException("the workers have been stopped");
       }
@@ -115,8 +113,6 @@ final class WorkerPool implements AutoCloseable {
                   initTemplate.databaseUrl(),
                   pids.get())));
       return worker;
-    } finally {
-      startLock.unlock();
     }
   }
 
@@ -213,8 +209,7 @@ final class WorkerPool implements AutoCloseable {
 
   @Override
   public void close() {
-    startLock.lock();
-    try {
+    synchronized (startLock) {
       closed = true;
       List<Worker> ending = workers.stream().filter(worker -> worker.process != null).toList();
       ending.forEach(worker -> worker.process().requestExit(Json.write(new Instruction.Exit())));
@@ -224,18 +219,13 @@ final class WorkerPool implements AutoCloseable {
           each.close();
         }
       }
-    } finally {
-      startLock.unlock();
     }
   }
 
   void killAll() {
-    startLock.lock();
-    try {
+    synchronized (startLock) {
       closed = true;
       workers.forEach(worker -> worker.process().killWithoutWaiting());
-    } finally {
-      startLock.unlock();
     }
   }
 }

@@ -119,7 +119,7 @@ final class AdoptedRefresher implements EarlyRefresher {
               if (found instanceof Grant grant) {
                 refresh.onLeaseGranted();
                 if (!answer.complete(grant)) {
-                  var ignored = grant.giveUp();
+                  var _ = grant.giveUp();
                 }
               } else {
                 refreshLimiter.remove(refresh);

@@ -9,7 +9,6 @@ import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.async.Backoff;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +28,7 @@ final class ClearBackoff {
   private record Pause(Backoff backoff, long untilNanos) {}
 
   private final Environment env;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final LruMap<KeyRange, Pause> pauses = new LruMap<>(1_000);
 
   ClearBackoff(Environment env) {
@@ -55,16 +54,13 @@ final class ClearBackoff {
   }
 
   private void backOff(KeyRange pattern) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       Pause last = pauses.get(pattern);
       Backoff backoff =
           last == null ? new Backoff(FIRST_DELAY_NANOS, MAX_DELAY_NANOS) : last.backoff;
       pauses.put(
           pattern,
           new Pause(backoff, env.nanoTime() + backoff.nextJitteredNanos(env.randomLong())));
-    } finally {
-      lock.unlock();
     }
   }
 

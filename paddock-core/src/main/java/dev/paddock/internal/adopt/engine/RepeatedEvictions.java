@@ -9,7 +9,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.WriteSequencer.Change;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.load.CacheContext;
 import dev.paddock.spi.Environment;
 import java.time.Duration;
@@ -58,7 +57,7 @@ final class RepeatedEvictions {
   private final Executor executor;
   private final Consumer<Change> evict;
   private final Supplier<CompletableFuture<?>> whenWritesEnd;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   /** In the order in which they are due, because a cache has only one delay. */
   private final Map<KeyRange, Repeat> waiting = new LinkedHashMap<>();
@@ -84,8 +83,7 @@ final class RepeatedEvictions {
 
   void add(KeyRange range, Deleter deleter, Duration delay) {
     Change eviction = new Change(range, null, deleter.scanning(), List.of());
-    lock.lock();
-    try {
+    synchronized (lock) {
       boolean wasEmpty = waiting.isEmpty();
       remove(range);
       if (bytes + sizeOf(range) <= MAX_BYTES) {
@@ -100,8 +98,6 @@ final class RepeatedEvictions {
         return;
       }
       nextWarningNanos = now() + WARNING_INTERVAL_NANOS;
-    } finally {
-      lock.unlock();
     }
     warn("does not repeat some evictions, because too many are waiting for evict-again-after");
   }
@@ -137,8 +133,7 @@ final class RepeatedEvictions {
 
   private void sendBatch() {
     List<Change> batch = new ArrayList<>();
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (sending) {
         return;
       }
@@ -151,8 +146,6 @@ final class RepeatedEvictions {
         sentEarly += repeat.dueNanos - now() > 0 ? 1 : 0;
       }
       batch.forEach(eviction -> remove(eviction.range()));
-    } finally {
-      lock.unlock();
     }
     try {
       batch.forEach(evict);
@@ -170,8 +163,7 @@ final class RepeatedEvictions {
     Shutdown ending;
     int early;
     int dropped;
-    lock.lock();
-    try {
+    synchronized (lock) {
       sending = false;
       ending = shutdown;
       boolean over = ending != null && (waiting.isEmpty() || now() - ending.dropNanos >= 0);
@@ -187,8 +179,6 @@ final class RepeatedEvictions {
       bytes = 0;
       sentEarly = 0;
       shutdown = null;
-    } finally {
-      lock.unlock();
     }
     if (early + dropped > 0) {
       warn(
@@ -204,8 +194,7 @@ final class RepeatedEvictions {
 
   /** Begins a shutdown. The future completes when all repeats have been sent or dropped. */
   CompletableFuture<?> drain() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (waiting.isEmpty() && !sending) {
         return completedFuture(true);
       }
@@ -217,19 +206,14 @@ final class RepeatedEvictions {
         setTimer();
       }
       return shutdown.ended;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Forgets the waiting repeats. A running timer then finds nothing to send. */
   void dropAll() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       waiting.clear();
       bytes = 0;
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -11,7 +11,6 @@ import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.engine.KeyWrite.ReadPolicy;
 import dev.paddock.internal.adopt.engine.PendingClear.State;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.store.LongKeyBudget;
 import dev.paddock.internal.store.ReplayQueue;
@@ -58,7 +57,7 @@ final class UnconfirmedWrites {
   final ReplayQueue<KeyRange> replayQueue;
   private final LongKeyBudget<KeyRange> longKeys;
 
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
   private final List<PendingClear> pendingClears = new CopyOnWriteArrayList<>();
 
@@ -81,20 +80,14 @@ final class UnconfirmedWrites {
   }
 
   <T extends @Nullable Object> T withLock(Supplier<T> steps) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return steps.get();
-    } finally {
-      lock.unlock();
     }
   }
 
   private void runWithLock(Runnable steps) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       steps.run();
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -10,7 +10,6 @@ import dev.paddock.CacheConfiguration;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.async.CallerContext;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.load.LoadRun;
 import dev.paddock.internal.store.EngineContext;
@@ -58,7 +57,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
   private final EngineContext engine;
   private final CacheConfiguration<K, V> config;
   private final BulkLoader<K, V> loader;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   /** The batch that is collecting keys, if any. Guarded by the lock. */
   private @Nullable Batch openBatch;
@@ -79,8 +78,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
     CompletionStage<? extends @Nullable V> value;
     boolean first;
     boolean full;
-    lock.lock();
-    try {
+    synchronized (lock) {
       Batch current = openBatch;
       if (current != null && current.keys.contains(storeKey)) {
         before = current;
@@ -93,8 +91,6 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
       value = batch.load.loadAsync(key, context);
       full = batch.keys.size() >= config.maxBulkSize();
       openBatch = full ? null : batch;
-    } finally {
-      lock.unlock();
     }
     if (before != null) {
       close(before);
@@ -116,12 +112,9 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
       return;
     }
     boolean late;
-    lock.lock();
-    try {
+    synchronized (lock) {
       late = batch.closed;
       batch.timer = timer;
-    } finally {
-      lock.unlock();
     }
     if (late) {
       timer.cancel();
@@ -130,8 +123,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
 
   private void close(Batch batch) {
     Environment.Timer timer;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (batch.closed) {
         return;
       }
@@ -140,8 +132,6 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
       if (openBatch == batch) {
         openBatch = null;
       }
-    } finally {
-      lock.unlock();
     }
     if (timer != null) {
       timer.cancel();

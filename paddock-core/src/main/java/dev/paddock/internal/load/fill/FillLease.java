@@ -6,7 +6,6 @@ package dev.paddock.internal.load.fill;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.internal.EventDispatcher;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.protocol.AcquireReply;
 import dev.paddock.internal.store.StoreGateway;
 import dev.paddock.spi.Environment;
@@ -61,7 +60,7 @@ public final class FillLease {
   /** Whether the store told the load to wait, so that it has no lease of any kind. */
   public final boolean refused;
 
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final List<Runnable> lossCallbacks = new ArrayList<>();
   private State state = State.HELD;
 
@@ -110,15 +109,12 @@ public final class FillLease {
   }
 
   public void start() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       started = true;
       if (sizing.renews()) {
         renewTimer = env.schedule(this::renew, sizing.firstRenewalDelayNanos(leaseMillis));
       }
       armLossTimer();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -133,8 +129,7 @@ public final class FillLease {
 
   private void onLossTimer() {
     List<Runnable> toNotify = List.of();
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state != State.HELD) {
         return;
       }
@@ -145,8 +140,6 @@ public final class FillLease {
       state = State.EXPIRED;
       expiredLocally = true;
       toNotify = takeCallbacks();
-    } finally {
-      lock.unlock();
     }
     reportLoss(toNotify, null);
   }
@@ -154,14 +147,11 @@ public final class FillLease {
   private void renew() {
     long now = env.nanoTime();
     long millis = sizing.renewalMillis(leaseMillis, now - sentNanos);
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state == State.ENDED || state == State.LOST) {
         return;
       }
       renewTimer = null;
-    } finally {
-      lock.unlock();
     }
     gateway.call(
         cacheName,
@@ -174,8 +164,7 @@ public final class FillLease {
   private void onRenewed(long sentNanos, long millis, @Nullable ExtendOutcome outcome) {
     List<Runnable> toNotify = List.of();
     boolean renewed = false;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state == State.ENDED || state == State.LOST) {
         return;
       }
@@ -204,8 +193,6 @@ public final class FillLease {
         }
         renewTimer = env.schedule(this::renew, next);
       }
-    } finally {
-      lock.unlock();
     }
     if (renewed) {
       afterRenewal.run();
@@ -240,18 +227,14 @@ public final class FillLease {
 
   /** Returns whether the lease may be lost. It reads the clock, since timers lag after a pause. */
   public boolean isLost() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return state == State.EXPIRED || state == State.LOST || validUntilNanos - env.nanoTime() <= 0;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Runs a callback on the executor when the lease is lost, or now if it already is. */
   public void onLost(Runnable callback) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state == State.ENDED) {
         return;
       }
@@ -259,8 +242,6 @@ public final class FillLease {
         lossCallbacks.add(callback);
         return;
       }
-    } finally {
-      lock.unlock();
     }
     runCallback(callback);
   }
@@ -275,11 +256,8 @@ public final class FillLease {
   }
 
   public int renewals() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return renewals;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -298,8 +276,7 @@ public final class FillLease {
     boolean toNotify;
     long now;
     long margin;
-    lock.lock();
-    try {
+    synchronized (lock) {
       toNotify = started && state != State.ENDED;
       now = env.nanoTime();
       margin = validUntilNanos - now;
@@ -310,8 +287,6 @@ public final class FillLease {
       state = State.ENDED;
       lossCallbacks.clear();
       cancelTimers();
-    } finally {
-      lock.unlock();
     }
     if (toNotify && events.hasListeners()) {
       events.emit(

@@ -4,12 +4,11 @@
  */
 package dev.paddock.internal.load.waiting;
 
-import dev.paddock.internal.async.ShortLock;
 import java.util.Arrays;
 
 /** The durations of the most recent loads of one method or cache. Thread-safe. */
 public final class LoadTimeStats {
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final long[] recentMillis = new long[16];
   private long count;
   private volatile long usualLoadMillis;
@@ -20,15 +19,12 @@ public final class LoadTimeStats {
   }
 
   public void add(long loadMillis) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       recentMillis[(int) (count++ % recentMillis.length)] = loadMillis;
       long[] sorted = Arrays.copyOf(recentMillis, (int) Math.min(count, recentMillis.length));
       Arrays.sort(sorted);
       // Round to the nearest rank, so that the quicker of only two loads does not count as usual.
       usualLoadMillis = sorted[((sorted.length - 1) * 3 + 1) / 4];
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -7,7 +7,6 @@ package dev.paddock.internal.load.waiting;
 import dev.paddock.internal.LruMap;
 import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.internal.load.call.Call;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
@@ -78,7 +77,7 @@ public final class RecentUnstoredLoads {
   }
 
   private final Environment env;
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private final LruMap<StoreKey, KeyHistory> historyByKey = new LruMap<>(MAX_KEYS);
 
   private volatile long latestExpiryNanos;
@@ -218,8 +217,7 @@ public final class RecentUnstoredLoads {
   }
 
   private <T> T update(StoreKey storeKey, Function<KeyHistory, T> change) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       long now = env.nanoTime();
       KeyHistory key = historyByKey.get(storeKey);
       if (key == null) {
@@ -231,8 +229,6 @@ public final class RecentUnstoredLoads {
         key.endOverload();
       }
       return change.apply(key);
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -13,7 +13,6 @@ import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** The worker processes. They are reused across experiments, and replaced when killed. */
 public final class WorkerPool implements AutoCloseable {
@@ -23,7 +22,7 @@ public final class WorkerPool implements AutoCloseable {
   private final String prefix;
   private volatile List<Long> redisPids;
   private final List<WorkerProcess> workers = new CopyOnWriteArrayList<>();
-  private final ReentrantLock startLock = new ReentrantLock();
+  private final Object startLock = new Object();
   private boolean shutDown;
 
   public WorkerPool(
@@ -54,8 +53,7 @@ public final class WorkerPool implements AutoCloseable {
   }
 
   private WorkerProcess start(int number) throws IOException {
-    startLock.lock();
-    try {
+    synchronized (startLock) {
       if (shutDown) {
         throw new DemoException("the processes have been stopped");
       }
@@ -70,8 +68,6 @@ public final class WorkerPool implements AutoCloseable {
         workers.set(number, worker);
       }
       return worker;
-    } finally {
-      startLock.unlock();
     }
   }
 
@@ -107,14 +103,11 @@ public final class WorkerPool implements AutoCloseable {
 
   /** Kills all workers, waits for them to exit, and prevents new ones from starting. */
   public void killAllAndShutDown() {
-    startLock.lock();
-    try {
+    synchronized (startLock) {
       shutDown = true;
       List<WorkerProcess> ending = workers();
       killAllWithoutWaiting();
       ending.forEach(WorkerProcess::awaitExit);
-    } finally {
-      startLock.unlock();
     }
   }
 

@@ -33,7 +33,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -50,7 +49,7 @@ public final class WorkerCommand implements Callable<Integer> {
 
   private static final long SEED_RETRY_MILLIS = 20;
 
-  private final ReentrantLock outputLock = new ReentrantLock();
+  private final Object outputLock = new Object();
   private final ConcurrentMap<Long, Callers> activeRounds = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Map<String, LongAdder>> eventCountsByCache =
       new ConcurrentHashMap<>();
@@ -110,12 +109,9 @@ public final class WorkerCommand implements Callable<Integer> {
 
   private void send(PrintStream output, WorkerMessage message) {
     String line = Json.write(message);
-    outputLock.lock();
-    try {
+    synchronized (outputLock) {
       output.println(line);
       output.flush();
-    } finally {
-      outputLock.unlock();
     }
   }
 

@@ -4,7 +4,6 @@
  */
 package dev.paddock.redis.lettuce.internal;
 
-import dev.paddock.internal.async.ShortLock;
 import reactor.blockhound.BlockHound;
 import reactor.blockhound.integration.BlockHoundIntegration;
 
@@ -18,7 +17,6 @@ public final class BlockHoundRules implements BlockHoundIntegration {
   @Override
   public void applyTo(BlockHound.Builder builder) {
     builder
-        .allowBlockingCallsInside(ShortLock.class.getName(), "lock")
         // Allow randomLong to read /dev/urandom, which never blocks.
         .allowBlockingCallsInside(SYSTEM_ENVIRONMENT_CLASS, "randomLong")
         // Allow the brief locks that the timer takes on its queue.

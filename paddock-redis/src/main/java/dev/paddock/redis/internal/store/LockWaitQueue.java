@@ -6,7 +6,6 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.HintSubscription;
 import java.util.HexFormat;
@@ -40,7 +39,7 @@ final class LockWaitQueue implements HintSubscription {
   private final Consumer<LockWaitQueue> onClose;
   private final HintSubscription subscription;
 
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
 
   // These fields are guarded by the lock. Both strings list this process and the waiters behind it.
   // When the wake-up delay ends, waitersToSendLater is appended to waitersToSend for the next
@@ -74,8 +73,7 @@ final class LockWaitQueue implements HintSubscription {
   private void onMessage(byte[] message) {
     String queue = new String(message, ISO_8859_1);
     int at = queue.indexOf(ownWaiterId);
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (closed) {
         return;
       }
@@ -96,8 +94,6 @@ final class LockWaitQueue implements HintSubscription {
         }
         return;
       }
-    } finally {
-      lock.unlock();
     }
     wakeUp.run();
   }
@@ -126,8 +122,7 @@ final class LockWaitQueue implements HintSubscription {
   }
 
   private void onTimer() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       wakeUpTimer = NO_TIMER;
       if (closed || !wakeUpPending) {
         return;
@@ -139,8 +134,6 @@ final class LockWaitQueue implements HintSubscription {
       wakeUpPending = false;
       waitersToSend = appendDistinct(waitersToSend, waitersToSendLater);
       waitersToSendLater = "";
-    } finally {
-      lock.unlock();
     }
     wakeUp.run();
   }
@@ -150,13 +143,10 @@ final class LockWaitQueue implements HintSubscription {
    * The list is empty unless a release has woken this process.
    */
   String takeWaitersToSend() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       String mine = waitersToSend;
       waitersToSend = "";
       return mine;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -167,13 +157,10 @@ final class LockWaitQueue implements HintSubscription {
 
   @Override
   public void close() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       closed = true;
       wakeUpTimer.cancel();
       wakeUpTimer = NO_TIMER;
-    } finally {
-      lock.unlock();
     }
     subscription.close();
     onClose.accept(this);

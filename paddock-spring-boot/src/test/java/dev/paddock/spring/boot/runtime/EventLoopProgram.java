@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.PaddockListener;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.Instance;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -122,7 +121,6 @@ final class EventLoopProgram {
     blockDeliberately();
     System.out.println("deliberately " + BLOCKED.size());
     BLOCKED.clear();
-    contendForShortLock();
     check("future", here, there, contentions, posts -> posts.future(1), 1);
     check("mono", here, there, contentions, posts -> posts.mono(2).toFuture(), -2);
     for (Throwable blocked : BLOCKED) {
@@ -177,25 +175,6 @@ final class EventLoopProgram {
     return Mono.defer(() -> Mono.fromFuture(call.get()))
         .subscribeOn(Schedulers.parallel())
         .toFuture();
-  }
-
-  /** Makes an event loop park on a lock, which real traffic does only by chance. */
-  private static void contendForShortLock() throws InterruptedException {
-    ShortLock lock = new ShortLock();
-    Thread loop =
-        new DefaultThreadFactory("netty")
-            .newThread(() -> {
-              lock.lock();
-              lock.unlock();
-            });
-    lock.lock();
-    try {
-      loop.start();
-      await().atMost(LONG).until(() -> loop.getState() == Thread.State.WAITING);
-    } finally {
-      lock.unlock();
-    }
-    loop.join();
   }
 
   /** Blocks a Reactor thread and a Netty thread, to show that BlockHound watches both. */

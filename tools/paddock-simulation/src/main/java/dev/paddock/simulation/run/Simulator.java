@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -38,7 +37,7 @@ public final class Simulator {
   }
 
   private final List<WorldType> worldTypes;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final List<FailedRun> failedRuns = new ArrayList<>();
   private final Map<Kind, Long> faultCounts = new EnumMap<>(Kind.class);
   private final TrafficReport traffic = new TrafficReport();
@@ -111,8 +110,7 @@ public final class Simulator {
     TrafficWorld control =
         violation == null && world instanceof TrafficWorld run ? run.runControl() : null;
     runCount.incrementAndGet();
-    lock.lock();
-    try {
+    synchronized (lock) {
       world.faultCounts.forEach((fault, times) -> faultCounts.merge(fault, times, Long::sum));
       if (violation != null) {
         failedRuns.add(new FailedRun(kind, world.seed, null, violation, true));
@@ -124,8 +122,6 @@ public final class Simulator {
           failedRuns.add(new FailedRun(kind, world.seed, null, tooMany, false));
         }
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -134,11 +130,8 @@ public final class Simulator {
   }
 
   private boolean hasFailure() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return !failedRuns.isEmpty();
-    } finally {
-      lock.unlock();
     }
   }
 

@@ -5,7 +5,6 @@
 package dev.paddock.redis.lettuce.internal.client;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.redis.internal.ConnectErrors;
 import dev.paddock.redis.internal.ConnectionPolicy;
 import dev.paddock.redis.internal.Redactor;
@@ -52,7 +51,7 @@ final class ClusterNode {
   private final Supplier<CompletionStage<StatefulRedisConnection<byte[], byte[]>>> connect;
   private final Runnable refreshTopology;
   private final CommandGate gate;
-  private final ShortLock firstConnectLock = new ShortLock();
+  private final Object firstConnectLock = new Object();
   private volatile boolean firstConnectStarted;
   private final AtomicBoolean connecting = new AtomicBoolean();
   private final AtomicLong lastFetchAtNanos = new AtomicLong();
@@ -110,15 +109,12 @@ final class ClusterNode {
 
   <T> CompletionStage<T> send(int slot, RedisCall<T> call) {
     if (!firstConnectStarted) {
-      firstConnectLock.lock();
-      try {
+      synchronized (firstConnectLock) {
         if (!firstConnectStarted) {
           gate.onDisconnected();
           fetchConnection();
           firstConnectStarted = true;
         }
-      } finally {
-        firstConnectLock.unlock();
       }
     }
     pendingCommandsBySlot.incrementAndGet(slot);

@@ -6,7 +6,6 @@ package dev.paddock.redis.lettuce.internal.client;
 
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.async.ShortLock;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.internal.SilenceTracker;
 import dev.paddock.spi.Environment;
@@ -84,7 +83,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   }
 
   private final AtomicInteger pendingCount = new AtomicInteger();
-  private final ShortLock lock = new ShortLock();
+  private final Object lock = new Object();
   private volatile State state = State.UP;
   private Deque<RedisCall<?>> backlog = new ArrayDeque<>(); // guarded by lock
   private Environment.@Nullable Timer reconnectGraceTimer; // guarded by lock
@@ -141,16 +140,13 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
 
   private void queueOrReject(RedisCall<?> call) {
     State now;
-    lock.lock();
-    try {
+    synchronized (lock) {
       now = state;
       if (now == State.RECONNECTING || now == State.UP) {
         backlog.add(call);
         hasBacklog = true;
         scheduleBacklogTasks();
       }
-    } finally {
-      lock.unlock();
     }
     switch (now) {
       case UP, RECONNECTING -> {}
@@ -178,24 +174,18 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
 
   private void drainBacklog() {
     List<RedisCall<?>> batch = new ArrayList<>();
-    lock.lock();
-    try {
+    synchronized (lock) {
       while (state == State.UP
           && !backlog.isEmpty()
           && pendingCount.get() - backlog.size() < MAX_IN_FLIGHT) {
         batch.add(backlog.remove());
       }
-    } finally {
-      lock.unlock();
     }
     batch.forEach(this::dispatch);
-    lock.lock();
-    try {
+    synchronized (lock) {
       drainScheduled = false;
       hasBacklog = !backlog.isEmpty();
       scheduleBacklogTasks();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -210,8 +200,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
    */
   private void failBacklogIfStalled(boolean wasSilent) {
     Deque<RedisCall<?>> stalled;
-    lock.lock();
-    try {
+    synchronized (lock) {
       stallCheckScheduled = false;
       if (state != State.UP || backlog.isEmpty()) {
         return;
@@ -222,8 +211,6 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
         return;
       }
       stalled = transitionAndTakeBacklog(State.UP);
-    } finally {
-      lock.unlock();
     }
     // DeadConnectionCloser checks the connection only on a write. Send one of the commands to
     // trigger that check, or the dead connection would stay open.
@@ -276,26 +263,20 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
     // Lettuce reports connects one at a time, so this increment cannot race.
     connectionId = new ConnectionId(address, connectionId.connectionNumber + 1);
     lastErrorSuffix = "";
-    lock.lock();
-    try {
+    synchronized (lock) {
       backlog = transitionAndTakeBacklog(State.UP);
-    } finally {
-      lock.unlock();
     }
     drainBacklog();
   }
 
   /** If the gate is UP, starts the grace period. Calls after a failed reconnect do nothing. */
   void onDisconnected() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state == State.UP) {
         state = State.RECONNECTING;
         long disconnect = ++disconnectCount;
         reconnectGraceTimer = schedule(() -> endGracePeriod(disconnect), reconnectGraceNanos);
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -310,15 +291,12 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
 
   private void endGracePeriod(long disconnect) {
     Deque<RedisCall<?>> late;
-    lock.lock();
-    try {
+    synchronized (lock) {
       // Ignore a timer from an earlier disconnect that was not cancelled in time.
       if (state != State.RECONNECTING || disconnect != disconnectCount) {
         return;
       }
       late = transitionAndTakeBacklog(State.DOWN);
-    } finally {
-      lock.unlock();
     }
     for (RedisCall<?> call : late) {
       failUnsent(call, "the connection is lost, and did not come back in time");
@@ -329,14 +307,11 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   void markUnreachable(String why) {
     Deque<RedisCall<?>> queued;
     lastErrorSuffix = ". Last error: " + why;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state != State.RECONNECTING) {
         return;
       }
       queued = transitionAndTakeBacklog(State.DOWN);
-    } finally {
-      lock.unlock();
     }
     for (RedisCall<?> call : queued) {
       failUnsent(call, why);
@@ -350,8 +325,7 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   }
 
   private Deque<RedisCall<?>> transitionAndTakeBacklog(State next) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (state != State.CLOSED) {
         state = next;
       }
@@ -362,8 +336,6 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
       Deque<RedisCall<?>> left = backlog;
       backlog = new ArrayDeque<>();
       return left;
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -388,11 +360,8 @@ final class CommandGate implements RedisConnectionStateListener, RedisCall.Owner
   public void onCallEnded() {
     pendingCount.decrementAndGet();
     if (hasBacklog) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         scheduleBacklogTasks();
-      } finally {
-        lock.unlock();
       }
     }
   }

@@ -239,7 +239,7 @@ final class ReplyGuardIT {
         new ChannelOutboundHandlerAdapter() {
           @Override
           public void write(ChannelHandlerContext context, Object batch, ChannelPromise written) {
-            var unused = context.write(batch);
+            var _ = context.write(batch);
             unused =
                 context
                     .channel()

@@ -8,7 +8,6 @@ import dev.paddock.internal.adopt.KeyRange;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +42,7 @@ final class LeaseConnectionSelector {
   private static final ThreadLocal<@Nullable ConnectionKind> KIND_FOR_NEW_LEASE =
       new ThreadLocal<>();
 
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final Map<ByteBuffer, ConnectionKind> kindByLeaseOwner =
       new LinkedHashMap<>(16, 0.75f, true);
   private volatile boolean anyLeaseAssigned;
@@ -79,16 +78,13 @@ final class LeaseConnectionSelector {
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_ID_BYTES);
     ConnectionKind chosen = KIND_FOR_NEW_LEASE.get();
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (chosen != null
           && kindByLeaseOwner.put(owner, chosen) == null
           && kindByLeaseOwner.size() > MAX_TRACKED_LEASE_OWNERS) {
         kindByLeaseOwner.remove(kindByLeaseOwner.keySet().iterator().next());
       }
       return kindByLeaseOwner.getOrDefault(owner, ConnectionKind.DEFAULT);
-    } finally {
-      lock.unlock();
     }
   }
 }

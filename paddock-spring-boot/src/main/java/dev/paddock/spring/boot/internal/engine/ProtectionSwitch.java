@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +97,7 @@ public final class ProtectionSwitch
   private final Environment environment;
   private final ConfiguredModes modesAtStartup;
   private final CacheAliases aliases;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
   private final Map<String, ModeOverride> overrideByCache = new ConcurrentHashMap<>();
   private final Map<AdoptedStore, Map<String, Protector>> protectorsByStore = new HashMap<>();
   private ConfiguredModes configuredModes;
@@ -123,16 +122,13 @@ public final class ProtectionSwitch
    */
   public void onRenamed(String declaredName, String cache, boolean hasOwnSettings) {
     if (aliases.add(declaredName, cache, hasOwnSettings)) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         protectorsByStore.forEach((store, byName) -> {
           Protector engine = byName.get(cache);
           if (engine != null) {
             applyModeToEngine(store, cache, engine);
           }
         });
-      } finally {
-        lock.unlock();
       }
     }
   }
@@ -152,15 +148,12 @@ public final class ProtectionSwitch
   @Override
   public ProtectionMode get(String cache) {
     requireNonNull(cache, "cache");
-    lock.lock();
-    try {
+    synchronized (lock) {
       List<String> names = actualAndDeclaredNames(cache);
       ModeOverride last = latestOverride(names);
       return last == null
           ? configuredModes.modeFor(names)
           : last.effectiveMode(names, configuredModes);
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -259,19 +252,15 @@ public final class ProtectionSwitch
   }
 
   void registerEngine(AdoptedStore store, String cache, Protector engine) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       protectorsByStore.keySet().removeIf(AdoptedStore::isClosed);
       protectorsByStore.computeIfAbsent(store, absent -> new HashMap<>()).put(cache, engine);
       applyModeToEngine(store, cache, engine);
-    } finally {
-      lock.unlock();
     }
   }
 
   private void updateModes(Runnable change) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       change.run();
       protectorsByStore.forEach((store, byName) ->
           byName.forEach((cache, engine) -> applyModeToEngine(store, cache, engine)));
@@ -280,8 +269,6 @@ public final class ProtectionSwitch
       protectorsByStore
           .values()
           .forEach(byName -> byName.values().forEach(Protector::releaseWaiters));
-    } finally {
-      lock.unlock();
     }
   }
 

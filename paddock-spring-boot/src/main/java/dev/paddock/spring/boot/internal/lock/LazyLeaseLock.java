@@ -8,7 +8,6 @@ import dev.paddock.LeaseListener;
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.internal.ListenerBeans;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +21,7 @@ public final class LazyLeaseLock implements AutoCloseable {
 
   private final ListenerBeans<LeaseListener> listeners;
   private final Function<List<LeaseListener>, LeaseLock> lockFactory;
-  private final ReentrantLock buildLock = new ReentrantLock();
+  private final Object buildLock = new Object();
   private volatile @Nullable LeaseLock instance;
 
   /** The {@code lockFactory} runs under a lock, so it must not look up any beans. */
@@ -41,8 +40,7 @@ public final class LazyLeaseLock implements AutoCloseable {
   }
 
   LeaseLock get() {
-    buildLock.lock();
-    try {
+    synchronized (buildLock) {
       LeaseLock lock = instance;
       if (lock == null) {
         lock =
@@ -51,8 +49,6 @@ public final class LazyLeaseLock implements AutoCloseable {
         instance = lock;
       }
       return lock;
-    } finally {
-      buildLock.unlock();
     }
   }
 
