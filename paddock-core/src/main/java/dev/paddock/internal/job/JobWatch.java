@@ -57,6 +57,7 @@ public final class JobWatch {
   private final Function<Firing, CompletableFuture<?>> caller;
   private final AtomicBoolean catchingUp = new AtomicBoolean();
   private volatile boolean stopped;
+  private volatile @Nullable Instant olderRunSeen;
   private volatile Environment.Timer timer = () -> {};
 
   /** How many checks in a row have seen each of the record's signs. Checks never overlap. */
@@ -93,6 +94,28 @@ public final class JobWatch {
   /** Returns the record as this instance last saw it, or null. */
   public @Nullable JobRecord record() {
     return recorder.lastSeen();
+  }
+
+  /**
+   * Notes that a tick was skipped after its wait. An older version claims no tick for a job with a
+   * wait time, so only the lock shows that one of its instances is running the job.
+   */
+  public void onSkipped() {
+    if (job.waitTime().isPositive()) {
+      var _ =
+          store
+              .isHeldByOlderVersion(job.lock())
+              .thenAccept(older -> {
+                if (older) {
+                  olderRunSeen = recorder.now();
+                }
+              });
+    }
+  }
+
+  private boolean isCoveredByOlderRun(Instant tick) {
+    Instant seen = olderRunSeen;
+    return seen != null && !tick.isAfter(seen) && tick.isAfter(job.missedUpTo(seen));
   }
 
   /** Records a run that has its lock. A call that claims no tick has no firing. */
@@ -191,7 +214,7 @@ public final class JobWatch {
       inspected =
           inspected
               .thenCompose(_ -> store.currentToken(lease))
-              .thenApply(token -> token != 0 && claimed.add(tick));
+              .thenApply(token -> (token != 0 || isCoveredByOlderRun(tick)) && claimed.add(tick));
     }
     // Ask for the lock last, so that it shows the holder of a tick that has just been claimed.
     boolean needsLock = !stored.exists() || check.needsLock() || isOwed(record);

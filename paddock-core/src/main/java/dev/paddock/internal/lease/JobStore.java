@@ -5,6 +5,7 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
+import dev.paddock.LeaseInspection;
 import dev.paddock.LeaseLock;
 import dev.paddock.internal.JobRecordStore;
 import dev.paddock.spi.Environment;
@@ -62,8 +63,18 @@ public final class JobStore {
 
   /** Returns the token of a lock's current lease, or 0 if the lock is free. */
   public CompletableFuture<Long> currentToken(String lock) {
+    return inspect(lock).thenApply(LeaseInspection.Node::token);
+  }
+
+  /** Returns whether a lock's holder runs a version that keeps no record of its jobs. */
+  public CompletableFuture<Boolean> isHeldByOlderVersion(String lock) {
+    return inspect(lock)
+        .thenApply(node -> node.token() != 0 && LeaseEngine.isOfOlderVersion(node.owner()));
+  }
+
+  private CompletableFuture<LeaseInspection.Node> inspect(String lock) {
     return call("INSPECT", lock, engine -> engine.store().inspect(lock))
-        .thenApply(report -> report.nodes().getFirst().token());
+        .thenApply(report -> report.nodes().getFirst());
   }
 
   /** See {@link JobRecordStore#readJobRecord}. */

@@ -5,6 +5,7 @@
 package dev.paddock.leases;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMillis;
@@ -181,6 +182,40 @@ final class JobWatchTest {
 
     assertThat(findings).singleElement().isInstanceOf(Finding.Missed.class);
     assertThat(catchUps).isEmpty();
+  }
+
+  @Test
+  void waitingJob_thatAnOlderVersionRuns_isNotMissed() {
+    skipTheSecondTickFor("0123456789abcdef".repeat(2));
+
+    assertThat(findings).isEmpty();
+    assertThat(catchUps).isEmpty();
+  }
+
+  @Test
+  void waitingJob_thatThisVersionKeepsOut_isMissed() {
+    Lease other = fleet.node("other").acquire("other", OPTIONS);
+
+    skipTheSecondTickFor(other.uniqueId());
+
+    assertThat(findings).singleElement().isInstanceOf(Finding.Missed.class);
+  }
+
+  /** The owner holds the lock for a little longer than the job waits, and between two checks. */
+  private void skipTheSecondTickFor(String owner) {
+    waitTime = ofSeconds(2);
+    catchUpWithin = ofHours(6);
+    Instance instance = new Instance();
+    advanceTo(ZERO);
+    instance.run(TICK).end(false);
+    advanceTo(period);
+    String key = new String(StoredForm.leaseKey("lock"), UTF_8);
+    fleet.redis.command("HSET", key, "o", owner, "g", "7", "q", "");
+    fleet.redis.command("PEXPIRE", key, "3000");
+    advanceTo(period.plus(waitTime));
+
+    instance.watch.onSkipped();
+    advanceTo(period.plusMinutes(10));
   }
 
   @Test

@@ -68,6 +68,14 @@ public final class ScheduledJob {
     return current == null ? null : current.begin(lease, firing);
   }
 
+  /** Notes that a call for a tick did not get its lock. */
+  public void onSkipped() {
+    JobWatch current = watch;
+    if (current != null) {
+      current.onSkipped();
+    }
+  }
+
   boolean belongsTo(String beanName) {
     return name.equals(beanName + "." + method.getName());
   }
