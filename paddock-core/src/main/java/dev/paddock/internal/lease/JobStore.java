@@ -68,8 +68,7 @@ public final class JobStore {
 
   /** Returns whether a lock's holder runs a version that keeps no record of its jobs. */
   public CompletableFuture<Boolean> isHeldByOlderVersion(String lock) {
-    return inspect(lock)
-        .thenApply(node -> node.token() != 0 && LeaseEngine.isOfOlderVersion(node.owner()));
+    return inspect(lock).thenApply(node -> LeaseEngine.isOfOlderVersion(node.owner()));
   }
 
   private CompletableFuture<LeaseInspection.Node> inspect(String lock) {

@@ -154,7 +154,7 @@ final class JobMutations {
             "tick-lease-unread",
             "a tick that the last release ran counts as missed",
             "JobWatch",
-            "token != 0 && claimed.add(tick)",
+            "token != 0 || isCoveredByOlderRun(tick)",
             "false"),
         ofWatch(
             "catch-up-repeats",
