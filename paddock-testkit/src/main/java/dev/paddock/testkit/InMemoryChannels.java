@@ -10,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 
 /** The pub/sub channels of one {@link InMemoryRedis}, and their subscribers. Thread-safe. */
@@ -27,14 +26,14 @@ final class InMemoryChannels {
     void send(byte[] message);
   }
 
-  private final ReentrantLock lock;
+  private final Object lock;
   private final Map<StoreKey, Set<Subscriber>> subscribers =
       new LinkedHashMap<>(); // guarded by lock
   private volatile boolean accessDenied;
   private volatile boolean sharded;
 
   /** Shares the server's lock, so that subscribers don't change while a script runs. */
-  InMemoryChannels(ReentrantLock lock) {
+  InMemoryChannels(Object lock) {
     this.lock = lock;
   }
 
@@ -55,21 +54,17 @@ final class InMemoryChannels {
   }
 
   boolean add(Subscriber subscriber) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (accessDenied || subscriber.isClosed()) {
         return false;
       }
       subscribers.computeIfAbsent(subscriber.channel(), c -> new LinkedHashSet<>()).add(subscriber);
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   boolean remove(Subscriber subscriber) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       Set<Subscriber> all = subscribers.get(subscriber.channel());
       if (all == null || !all.remove(subscriber)) {
         return false;
@@ -78,27 +73,19 @@ final class InMemoryChannels {
         subscribers.remove(subscriber.channel());
       }
       return true;
-    } finally {
-      lock.unlock();
     }
   }
 
   void removeIf(Predicate<Subscriber> condition) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       subscribers.values().forEach(all -> all.removeIf(condition));
       subscribers.values().removeIf(Set::isEmpty);
-    } finally {
-      lock.unlock();
     }
   }
 
   int subscriberCount() {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return subscribers.values().stream().mapToInt(Set::size).sum();
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -110,13 +97,10 @@ final class InMemoryChannels {
   }
 
   List<Subscriber> subscribersOf(RedisKeyspace.PubSubMessage message) {
-    lock.lock();
-    try {
+    synchronized (lock) {
       return subscribers.getOrDefault(message.channel(), Set.of()).stream()
           .filter(each -> message.sharded() == (sharded && !each.isUnsharded()))
           .toList();
-    } finally {
-      lock.unlock();
     }
   }
 }

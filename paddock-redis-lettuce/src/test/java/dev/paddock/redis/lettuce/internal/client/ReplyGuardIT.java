@@ -240,7 +240,7 @@ final class ReplyGuardIT {
           @Override
           public void write(ChannelHandlerContext context, Object batch, ChannelPromise written) {
             var _ = context.write(batch);
-            unused =
+            var _ =
                 context
                     .channel()
                     .closeFuture()
