@@ -12,7 +12,6 @@ public enum FootprintMetric {
   CLASSES("Loaded classes", ""),
   THREADS("Threads", ""),
   RESIDENT_MEMORY("Resident memory", "MiB"),
-  DIRECT_MEMORY("Direct memory", "KiB"),
   SERIES("Prometheus series of Paddock", "");
 
   private final String label;

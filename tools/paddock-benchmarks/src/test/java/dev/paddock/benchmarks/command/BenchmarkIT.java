@@ -186,7 +186,7 @@ final class BenchmarkIT {
     }
     assertThat(paddock(report, "footprint", "Threads, with a lock"))
         .isGreaterThan(paddock(report, "footprint", "Threads"));
-    for (String metric : List.of("CPU time", "Resident memory", "Direct memory")) {
+    for (String metric : List.of("CPU time", "Resident memory")) {
       assertThat(baseline(report, "footprint", metric)).as(metric).isPositive();
     }
   }

@@ -10,7 +10,6 @@ import dev.paddock.spring.boot.PaddockAutoConfiguration;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -134,19 +133,11 @@ public final class FootprintApplication {
     values.put(
         FootprintMetric.THREADS, (double) ManagementFactory.getThreadMXBean().getThreadCount());
     values.put(FootprintMetric.RESIDENT_MEMORY, residentKibibytes() / 1024.0);
-    values.put(FootprintMetric.DIRECT_MEMORY, directBytes() / 1024.0);
     String scrape = context.getBean(PrometheusMeterRegistry.class).scrape();
     values.put(
         FootprintMetric.SERIES,
         (double) scrape.lines().filter(line -> line.startsWith("paddock_")).count());
     return values;
-  }
-
-  private static long directBytes() {
-    return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-        .filter(pool -> pool.getName().equals("direct"))
-        .mapToLong(BufferPoolMXBean::getMemoryUsed)
-        .sum();
   }
 
   /** Asks Linux, or else {@code ps}, which a container may lack. */
