@@ -28,6 +28,9 @@ import org.springframework.context.ApplicationContextAware;
  * putIfAbsent} acts immediately. So do writes through the native cache, whose invalidations a
  * commit repeats, and whose stored values a rollback removes.
  *
+ * <p>The commit also removes any loaded value that has replaced a put through the native cache. In
+ * a read-write transaction, the native cache's blocking reads share no loads.
+ *
  * <p><b>Keys.</b> If a method has several arguments and one of them cannot be part of a key, such
  * as a lambda, every call is a miss. Leave that argument out with the annotation's {@code key}. A
  * cache that has both Spring's {@code computePrefixWith} and a custom key format caches nothing.
