@@ -2,8 +2,9 @@
 -- SPDX-License-Identifier: Apache-2.0
 --
 -- A cache's lease record is one string of fixed-width fields, separated by spaces. This file gives
--- each field's position, and docs/internals/protocol.md its format. Scripts use the names like
--- this:
+-- each field's position and format. Numbers are decimal, times are milliseconds on the server's
+-- clock, and IDs are in lower-case hexadecimal. An owner of dashes stands for none, and so does an
+-- epoch or a time of zeros. Scripts use the names like this:
 --
 --   sub(text, NOTE.first, NOTE.last)                  Lua counts bytes from 1.
 --   write('SETRANGE', lease_key, NOTE.offset, note)   Redis counts from 0, and takes a string.
@@ -21,7 +22,15 @@ local AWAITED   = {offset = 112, length =   1} -- 1 if a client is waiting for t
 local DEGRADED  = {offset = 114, length =  32} -- Who runs an extra load beside the lease holder's.
 
 -- The remaining fields are optional. A record that has one of them also has all the earlier ones,
--- which are filled with placeholders if they are unused.
+-- which are filled with dashes or zeros if they are unused.
+--
+-- NOTE has 13 digits for the usual load time in ms (0 if unknown), 2 for the number of earlier
+-- hedges, and 1 for the phase: 1 queued for a permit, 2 running without a database connection,
+-- 3 running with one, and 4 waiting for a commit. NOTED_AT is when it was written.
+--
+-- TALLY has a 0 and then three counts of five digits (see rules.lua). FILLED_BY is 0 if the stored
+-- value is older than the epoch. CONFIRMS counts up to 3, and 4 means that the next delete gets no
+-- confirming load either.
 local DIGEST    = {offset = 147, length =  40} -- The SHA-1 of a stored value that has no header.
 local FILLED_BY = {offset = 188, length =  10} -- The sequence number of the load that stored it.
 local NOTED_AT  = {offset = 199, length =  16}

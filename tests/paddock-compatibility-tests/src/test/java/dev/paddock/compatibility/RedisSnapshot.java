@@ -24,7 +24,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** The strings and hashes of a Redis server, with one character for each byte. */
 record RedisSnapshot(
     long takenAtMillis, Map<String, String> strings, Map<String, Map<String, String>> hashes) {
-  // Offsets of the timestamps, from docs/internals/protocol.md.
+  // Offsets of the timestamps, from EntryFormat and lease_record.lua.
   private static final int SOFT_EXPIRY = 15;
   private static final int LOAD_START = 32;
   private static final int LEASE_DEADLINE = 61;

@@ -23,6 +23,20 @@
  *   <li>{@code plan}: the types of worlds, and the operations and faults that a seed draws.
  * </ul>
  *
+ * <p>The simulation does not model:
+ *
+ * <ul>
+ *   <li>Client libraries, their reconnects and pipelines.
+ *   <li>Cluster redirections, slot migration and rules that span keys.
+ *   <li>A duplicate put or fenced write that arrives after the original's reply.
+ *   <li>Replication. A failover is simulated as a restart with older data.
+ *   <li>etcd and ZooKeeper themselves. {@code SilentFaultsIT} tests the real servers.
+ *   <li>The outbox's SQL, which is tested on real databases.
+ *   <li>An eviction that waits for the commit, and row locks.
+ *   <li>Blocking callers, which {@code BlockingCallTest} and the stress tests cover.
+ *   <li>The Spring module, and the last release's scripts.
+ * </ul>
+ *
  * <p>I1, I2 and so on are constants of {@code Invariant}. A <i>hedge</i> is an additional load that
  * starts when the first is overdue.
  */
