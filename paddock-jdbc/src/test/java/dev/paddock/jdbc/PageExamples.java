@@ -4,14 +4,11 @@
  */
 package dev.paddock.jdbc;
 
-import dev.paddock.Cache;
 import dev.paddock.FenceOutcome;
 import dev.paddock.Lease;
-import dev.paddock.Paddock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import javax.sql.DataSource;
 
 /** The manual's examples, compiled here so that an incompatible API change breaks the build. */
 final class PageExamples {
@@ -19,24 +16,6 @@ final class PageExamples {
 
   interface Log {
     void warn(String message, Object... parameters);
-  }
-
-  interface Posts {
-    void update(Connection connection, String id) throws SQLException;
-  }
-
-  static void outbox(
-      DataSource dataSource, Paddock paddock, Posts posts, Cache<String, String> cache, String id)
-      throws SQLException {
-    Outbox outbox = Outbox.newBuilder("shop", dataSource, paddock).build();
-
-    try (Connection connection = dataSource.getConnection()) {
-      connection.setAutoCommit(false);
-      OutboxTransaction tx = outbox.on(connection);
-      posts.update(connection, id);
-      tx.invalidate(cache, id); // or invalidateAll, invalidateTag, clear
-      tx.commit(); // commits, then invalidates
-    }
   }
 
   static void row(Connection connection, Lease lease, String region, String posts, Log log)

@@ -8,11 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
 import dev.paddock.KeyLoader;
-import dev.paddock.LeaseLock;
 import dev.paddock.Loader;
-import dev.paddock.Paddock;
 import io.micrometer.core.instrument.Meter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
@@ -100,17 +97,6 @@ public final class MetricsPageTest {
       registry.close();
     }
     return all;
-  }
-
-  /** The metrics page's example, which is compiled but not run. */
-  static void examples(String uri, MeterRegistry registry) {
-    PaddockMetrics metrics = PaddockMetrics.of(registry);
-    Paddock paddock = Paddock.newBuilder().store(uri).listener(metrics).build();
-    LeaseLock lock = LeaseLock.newBuilder().store(uri).listener(metrics).build();
-    metrics.monitor(paddock);
-    metrics.registerLocks();
-    lock.close();
-    paddock.close();
   }
 
   /** The manual's example of observations, which is compiled but not run. */

@@ -65,10 +65,6 @@ final class ChoosingPageTest {
 
     Rate fetch(String pair);
 
-    boolean isOn(String flag);
-
-    void switchOn(String flag);
-
     Report compute(YearMonth month);
   }
 
@@ -105,7 +101,6 @@ final class ChoosingPageTest {
   private final Source stock = source();
   private final Source users = source();
   private final Source bank = source();
-  private final Source flags = source();
   private final Source warehouse = source();
 
   private static Source source() {
@@ -222,25 +217,6 @@ final class ChoosingPageTest {
   }
 
   @Test
-  void featureFlagExample_hasAShortMaxWait() {
-    // [flag]
-    Cache<String, Boolean> switches =
-        paddock
-            .cache("flags", JacksonCodec.of(Boolean.class))
-            .timeToLive(Duration.ofSeconds(10))
-            .serveStaleFor(Duration.ofHours(6))
-            .maxWait(Duration.ofMillis(50))
-            .otherwise(Otherwise.fallback(flag -> false))
-            .loader(flags::isOn)
-            .build();
-
-    flags.switchOn("new-checkout");
-    switches.invalidate("new-checkout");
-    // [end]
-    assertThat(last().maxWait()).isLessThan(Duration.ofMillis(100));
-  }
-
-  @Test
   void reportExample_hasALeaseShorterThanMaxLoadTime() {
     YearMonth month = YearMonth.of(2026, 1);
     // [report]
@@ -284,7 +260,7 @@ final class ChoosingPageTest {
       shown.add(block.group(1));
     }
 
-    assertThat(examples()).hasSize(7);
+    assertThat(examples()).hasSize(6);
     assertThat(shown).containsExactlyElementsOf(examples());
   }
 

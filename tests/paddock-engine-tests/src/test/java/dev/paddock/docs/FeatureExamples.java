@@ -8,11 +8,10 @@ import dev.paddock.Cache;
 import dev.paddock.Paddock;
 import dev.paddock.docs.DocExamples.Database;
 import dev.paddock.docs.DocExamples.Post;
-import dev.paddock.docs.DocExamples.Settings;
 import dev.paddock.jackson.JacksonCodec;
 import java.time.Duration;
 
-/** The caches that the guides to tags, the near cache and bulk reads build. */
+/** The caches that the guides to tags and bulk reads build. */
 final class FeatureExamples {
   private FeatureExamples() {}
 
@@ -30,17 +29,6 @@ final class FeatureExamples {
             })
             .build();
     return pages;
-  }
-
-  static Cache<String, Settings> near(Paddock paddock) {
-    Cache<String, Settings> settings =
-        paddock
-            .<String, Settings>cache("settings", JacksonCodec.of(Settings.class))
-            .timeToLive(Duration.ofMinutes(10))
-            .nearMaxEntries(10_000)
-            .nearTimeToLive(Duration.ofSeconds(5))
-            .build();
-    return settings;
   }
 
   static Cache<Long, Post> batching(Paddock paddock, Database database) {
