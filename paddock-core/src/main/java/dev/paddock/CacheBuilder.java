@@ -123,7 +123,8 @@ public final class CacheBuilder<K, V> {
    * Sets the loader for {@link Cache#getAll(java.util.Collection)}, which also batches single
    * reads. Keys that {@link Cache#get(Object)} and {@link Cache#refresh(Object)} need to load
    * within one {@link #bulkWindow} go to a single call of this loader, on the executor. Each key
-   * still has its own lease, and counts toward {@link #maxConcurrentLoads}. This option cannot be combined with {@link #loader(Loader)}.
+   * still has its own lease, and counts toward {@link #maxConcurrentLoads}. This option cannot be
+   * combined with {@link #loader(Loader)}.
    *
    * <p>The loader may read other keys of its cache. If such a key is already being loaded, the
    * nested read loads it separately and does not store it. Waiting for the other load could
