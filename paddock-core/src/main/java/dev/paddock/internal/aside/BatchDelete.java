@@ -36,7 +36,7 @@ final class BatchDelete<V> {
 
   BatchDelete(List<AsideKey<V>> keys) {
     this.keys = keys;
-    this.firstKey = keys.get(0);
+    this.firstKey = keys.getFirst();
     this.writer = firstKey.writer();
   }
 

@@ -72,7 +72,7 @@ final class BulkInvalidation {
   }
 
   private StoreException combinedFailure() {
-    Throwable first = failures.get(0);
+    Throwable first = failures.getFirst();
     StoreException all =
         new StoreException(
             "invalidating "

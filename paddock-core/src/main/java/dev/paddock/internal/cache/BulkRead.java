@@ -135,7 +135,7 @@ final class BulkRead<K, V> {
     this.blockingCall =
         blocking
             ? new BlockingCall<>(
-                keys.get(0), distinctKeys.get(0), null, options, engine.env().nanoTime())
+                keys.getFirst(), distinctKeys.getFirst(), null, options, engine.env().nanoTime())
             : null;
   }
 

@@ -406,14 +406,11 @@ final class DefaultWriteSequencer implements WriteSequencer {
 
   private void sendUnlessSuperseded(
       KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    SendDecision decision = unconfirmedWrites.decideSend(write);
-    if (decision instanceof SendDecision.Skip skip) {
-      skip.laterWriteSucceeded().thenAccept(write.attemptSucceeded::complete);
-    } else if (decision instanceof SendDecision.Wait wait) {
-      wait.commandsEnded()
-          .thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
-    } else {
-      sendNow(write, value, command);
+    switch (unconfirmedWrites.decideSend(write)) {
+      case SendDecision.Send _ -> sendNow(write, value, command);
+      case SendDecision.Skip(var later) -> later.thenAccept(write.attemptSucceeded::complete);
+      case SendDecision.Wait(var ended) ->
+          ended.thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
     }
   }
 
