@@ -12,7 +12,6 @@ import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.WriteSequencer;
-import dev.paddock.internal.adopt.engine.KeyWrite.ReadPolicy;
 import dev.paddock.internal.adopt.engine.PendingClear.State;
 import dev.paddock.internal.adopt.engine.UnconfirmedWrites.SendDecision;
 import dev.paddock.internal.load.CacheContext;
@@ -36,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
+ * The methods follow a key's write from its start, in the foreground or the background, to its
+ * outcome and its retries. Clears come after that.
  *
  * <p>An eviction is usually one command. It takes two steps if it cannot be sent immediately, is a
  * replay, comes from the key's own loader, or goes through a custom cache writer. Step one revokes
@@ -72,38 +73,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   @Override
-  public void setWriteListener(Consumer<KeyRange> listener) {
-    writeListener = listener;
-  }
-
-  @Override
-  public boolean putMustRevokeLeases(
-      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
-    boolean shortLived =
-        timeToLive != null
-            && timeToLive.compareTo(Duration.ZERO) > 0
-            && timeToLive.compareTo(maxTimeUntilFill) < 0;
-    return shortLived || !own.isEmpty() || deleter.usesSignalKeys();
-  }
-
-  @Override
-  public boolean isStalled() {
-    return unconfirmedWrites.hasWriteOlderThan(WriteAttempt.maxWaitNanos(cache.engine()));
-  }
-
-  @Override
-  public void stopSharingLoads(KeyRange key) {
-    loadRevoker.detachInProcessLoads(key);
-    loadRevoker.detachLoads(key);
-  }
-
-  @Override
-  public Write begin(Change change) {
-    loadRevoker.detachInProcessLoads(change.range());
-    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
-  }
-
-  @Override
   public <E extends Throwable> @Nullable Object run(
       Change change, Sender sender, @Nullable Command<E> command, boolean quiet) throws E {
     Write write = begin(change);
@@ -132,27 +101,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return result;
   }
 
-  private void replayIfIncomplete(Change clear, Sender sender) {
-    var _ =
-        clear
-            .deleter()
-            .checkAfterClear()
-            .whenComplete((complete, failure) -> {
-              if (failure != null && sender.allowsReplay()) {
-                begin(clear).recordFailure(failure);
-              }
-            });
-  }
-
-  @Override
-  public void repeatClear(KeyRange pattern, Deleter deleter) {
-    this.<RuntimeException>run(
-        new Change(pattern, null, deleter.scanning(), List.of()),
-        clear -> clearBackoff.repeat(pattern, deleter, clear),
-        null,
-        false);
-  }
-
   /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
   private static void awaitCommand(CompletableFuture<?> step) {
     try {
@@ -165,6 +113,12 @@ final class DefaultWriteSequencer implements WriteSequencer {
       Thread.currentThread().interrupt();
       throw StoreFailures.unknownOutcome("interrupted during a write", e);
     }
+  }
+
+  @Override
+  public Write begin(Change change) {
+    loadRevoker.detachInProcessLoads(change.range());
+    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
   }
 
   private final class ForegroundWrite implements Write {
@@ -208,57 +162,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
   }
 
-  private final class ForegroundClear implements Write {
-    private final Change change;
-    private final PendingClear clear;
-    private final CompletableFuture<?> earlierPutsEvicted;
-
-    ForegroundClear(Change change) {
-      this.change = change;
-      List<Runnable> steps = new ArrayList<>();
-      List<CompletableFuture<?>> evictions = new ArrayList<>();
-      this.clear = registerClear(change, State.FOREGROUND, steps, evictions);
-      this.earlierPutsEvicted =
-          CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
-      steps.forEach(Runnable::run);
-    }
-
-    @Override
-    public CompletableFuture<?> revoke() {
-      return loadRevoker.revoke(change, clear);
-    }
-
-    @Override
-    public CompletableFuture<?> whenReadyToSend() {
-      return new WriteAttempt(cache.engine(), earlierPutsEvicted).whenSettled();
-    }
-
-    @Override
-    public CompletableFuture<?> revokeAndDelete() {
-      return revoke()
-          .thenCompose(revoked -> whenReadyToSend())
-          .thenCompose(
-              ready -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.ClearGuard() {}));
-    }
-
-    @Override
-    public void succeeded() {
-      recordOutcome(clear, null);
-    }
-
-    @Override
-    public void endWithoutReplay() {
-      writeListener.accept(clear.range);
-      unconfirmedWrites.forget(clear);
-      clear.attemptSucceeded.complete(false);
-    }
-
-    @Override
-    public boolean recordFailure(Throwable failure) {
-      return recordOutcome(clear, failure);
-    }
-  }
-
   @Override
   public void putInBackground(Change change, Supplier<CompletionStage<?>> send) {
     loadRevoker.detachInProcessLoads(change.range());
@@ -278,13 +181,13 @@ final class DefaultWriteSequencer implements WriteSequencer {
         continue;
       }
       Change change = new Change(range, null, deleter, ownByKey.apply(range));
-      KeyWrite write = unconfirmedWrites.add(range, deleter, false, true);
+      KeyWrite write = unconfirmedWrites.addEviction(range, deleter, null);
       attempts.add(write.attemptSucceeded);
       if (loadRevoker.canEvictInOneCommand(change)
           && unconfirmedWrites.decideSend(write) instanceof SendDecision.Send) {
         batch.add(write);
       } else {
-        startEviction(write, change.ownGrants());
+        startEviction(write, deleter, change.ownGrants());
       }
       if (batch.size() == LoadRevoker.BATCH_SIZE) {
         sendEvictions(batch, deleter);
@@ -301,13 +204,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
   public Pending evictOtherValue(
       KeyRange key, String keptDigest, Deleter deleter, List<Grant> own) {
     loadRevoker.detachInProcessLoads(key);
-    KeyWrite write =
-        unconfirmedWrites.withLock(() -> {
-          KeyWrite added = unconfirmedWrites.add(key, deleter, false, true);
-          added.keptDigest = keptDigest;
-          return added;
-        });
-    startEviction(write, own);
+    KeyWrite write = unconfirmedWrites.addEviction(key, deleter, keptDigest);
+    startEviction(write, deleter, own);
     return new WriteAttempt.PendingCommands(cache.engine(), List.of(write.attemptSucceeded));
   }
 
@@ -315,65 +213,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     CompletableFuture<?> sent =
         loadRevoker.evict(writes.stream().map(write -> write.key).toList(), deleter);
     writes.forEach(write -> sendNow(write, null, () -> sent));
-  }
-
-  private CompletableFuture<?> startClear(Change change) {
-    List<Runnable> steps = new ArrayList<>();
-    PendingClear clear = registerClear(change, State.BACKGROUND, steps, new ArrayList<>());
-    steps.forEach(Runnable::run);
-    return sendClear(clear, clear.deleter)
-        .whenComplete((ignored, failure) -> recordOutcome(clear, failure))
-        .handle((ignored, failure) -> failure == null);
-  }
-
-  @Override
-  public void evictAgainAfter(KeyRange range, Deleter deleter, Duration delay) {
-    loadRevoker.stopMarkingEvictions();
-    unconfirmedWrites.withLock(this::getOrCreateRepeats).add(range, deleter, delay);
-  }
-
-  void dropRepeats() {
-    RepeatedEvictions known = repeats;
-    if (known != null) {
-      known.dropAll();
-    }
-  }
-
-  private RepeatedEvictions getOrCreateRepeats() {
-    RepeatedEvictions known = repeats;
-    if (known == null) {
-      known =
-          new RepeatedEvictions(
-              cache, executor, this::evictInBackground, unconfirmedWrites::whenWriteAttemptsEnd);
-      repeats = known;
-    }
-    return known;
-  }
-
-  /**
-   * Records a clear. An unconfirmed put may reach Redis after the clear, so the put's key is
-   * evicted separately. A background clear also separately evicts each key that the caller is
-   * loading.
-   */
-  private PendingClear registerClear(
-      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return unconfirmedWrites.withLock(() -> {
-      PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
-      Set<KeyRange> keys = new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
-      if (state == State.BACKGROUND) {
-        keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
-      }
-      for (KeyRange key : keys) {
-        KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
-        evictions.add(write.attemptSucceeded);
-        steps.add(() -> startEviction(write, change.ownGrants()));
-      }
-      return clear;
-    });
-  }
-
-  private void startEviction(KeyWrite write, List<Grant> ownGrants) {
-    startEviction(write, write.deleter, ownGrants);
   }
 
   private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
@@ -431,31 +270,156 @@ final class DefaultWriteSequencer implements WriteSequencer {
     if (failure == null) {
       unconfirmedWrites.recordSuccess(write);
     } else {
-      queued =
-          unconfirmedWrites.recordFailure(
-                  write, value == null ? null : RawValues.digest(value), failure)
-              || onReplayOverflow(write.key, write.deleter, () -> unconfirmedWrites.forget(write));
+      String digest = value == null ? null : RawValues.digest(value);
+      queued = unconfirmedWrites.recordFailure(write, digest, failure);
     }
     write.attemptSucceeded.complete(failure == null);
     return queued;
   }
 
-  private Deleter.ClearGuard newClearGuard(PendingClear clear) {
-    return new Deleter.ClearGuard() {
-      @Override
-      public List<byte[]> beginBatch(List<byte[]> found) {
-        return unconfirmedWrites
-            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
-            .stream()
-            .map(KeyRange::bytes)
-            .toList();
-      }
+  private CompletionStage<?> replay(KeyRange range) {
+    CompletableFuture<?> attempt = range.isPattern() ? replayClear(range) : replayKey(range);
+    // Fail if a write is still pending, so that the replay queue tries again.
+    return attempt.thenCompose(_ ->
+        unconfirmedWrites.awaitsReplay(range)
+            ? CompletableFuture.failedFuture(new CancellationException())
+            : COMPLETED_FUTURE);
+  }
 
-      @Override
-      public void endBatch() {
-        unconfirmedWrites.endDeleteBatch(clear);
+  private CompletableFuture<?> replayKey(KeyRange key) {
+    KeyWrite write = unconfirmedWrites.latestWrite(key);
+    return write == null
+        ? COMPLETED_FUTURE
+        : retryIfFailed(write, write.deleter.forReplay()).outcome();
+  }
+
+  @Override
+  public @Nullable Pending pending(byte[] bytes) {
+    if (isIdle()) {
+      return null;
+    }
+    KeyRange key = KeyRange.key(bytes);
+    WriteAttempt revocation = loadRevoker.findOrStartRevocation(key);
+    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
+    if (repair != null) {
+      startEviction(repair, repair.deleter, List.of());
+    }
+    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
+    if (write == null || !unconfirmedWrites.delaysReaders(write)) {
+      return revocation;
+    }
+    WriteAttempt attempt = retryIfFailed(write, write.deleter);
+    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
+  }
+
+  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
+    if (unconfirmedWrites.tryBeginRetry(write)) {
+      startEviction(write, revoker, List.of());
+    }
+    return unconfirmedWrites.latestAttempt(write);
+  }
+
+  private final class ForegroundClear implements Write {
+    private final Change change;
+    private final PendingClear clear;
+    private final CompletableFuture<?> earlierPutsEvicted;
+
+    ForegroundClear(Change change) {
+      this.change = change;
+      List<Runnable> steps = new ArrayList<>();
+      List<CompletableFuture<?>> evictions = new ArrayList<>();
+      this.clear = registerClear(change, State.FOREGROUND, steps, evictions);
+      this.earlierPutsEvicted =
+          CompletableFuture.allOf(evictions.toArray(CompletableFuture[]::new));
+      steps.forEach(Runnable::run);
+    }
+
+    @Override
+    public CompletableFuture<?> revoke() {
+      return loadRevoker.revoke(change, clear);
+    }
+
+    @Override
+    public CompletableFuture<?> whenReadyToSend() {
+      return new WriteAttempt(cache.engine(), earlierPutsEvicted).whenSettled();
+    }
+
+    @Override
+    public CompletableFuture<?> revokeAndDelete() {
+      return revoke()
+          .thenCompose(revoked -> whenReadyToSend())
+          .thenCompose(
+              ready -> clear.deleter.deleteAll(clear.range.bytes(), new Deleter.ClearGuard() {}));
+    }
+
+    @Override
+    public void succeeded() {
+      recordOutcome(clear, null);
+    }
+
+    @Override
+    public void endWithoutReplay() {
+      writeListener.accept(clear.range);
+      unconfirmedWrites.forget(clear);
+      clear.attemptSucceeded.complete(false);
+    }
+
+    @Override
+    public boolean recordFailure(Throwable failure) {
+      return recordOutcome(clear, failure);
+    }
+  }
+
+  private void replayIfIncomplete(Change clear, Sender sender) {
+    var _ =
+        clear
+            .deleter()
+            .checkAfterClear()
+            .whenComplete((complete, failure) -> {
+              if (failure != null && sender.allowsReplay()) {
+                begin(clear).recordFailure(failure);
+              }
+            });
+  }
+
+  @Override
+  public void repeatClear(KeyRange pattern, Deleter deleter) {
+    this.<RuntimeException>run(
+        new Change(pattern, null, deleter.scanning(), List.of()),
+        clear -> clearBackoff.repeat(pattern, deleter, clear),
+        null,
+        false);
+  }
+
+  private CompletableFuture<?> startClear(Change change) {
+    List<Runnable> steps = new ArrayList<>();
+    PendingClear clear = registerClear(change, State.BACKGROUND, steps, new ArrayList<>());
+    steps.forEach(Runnable::run);
+    return sendClear(clear, clear.deleter)
+        .whenComplete((ignored, failure) -> recordOutcome(clear, failure))
+        .handle((ignored, failure) -> failure == null);
+  }
+
+  /**
+   * Records a clear. An unconfirmed put may reach Redis after the clear, so the put's key is
+   * evicted separately. A background clear also separately evicts each key that the caller is
+   * loading.
+   */
+  private PendingClear registerClear(
+      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
+    return unconfirmedWrites.withLock(() -> {
+      PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
+      Set<KeyRange> keys = new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
+      if (state == State.BACKGROUND) {
+        keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
       }
-    };
+      for (KeyRange key : keys) {
+        KeyWrite write = unconfirmedWrites.addEviction(key, change.deleter(), null);
+        evictions.add(write.attemptSucceeded);
+        steps.add(() -> startEviction(write, write.deleter, change.ownGrants()));
+      }
+      return clear;
+    });
   }
 
   private CompletableFuture<?> sendClear(PendingClear clear, Deleter deleter) {
@@ -476,6 +440,24 @@ final class DefaultWriteSequencer implements WriteSequencer {
         .whenComplete((ignored, failure) -> guard.endBatch());
   }
 
+  private Deleter.ClearGuard newClearGuard(PendingClear clear) {
+    return new Deleter.ClearGuard() {
+      @Override
+      public List<byte[]> beginBatch(List<byte[]> found) {
+        return unconfirmedWrites
+            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
+            .stream()
+            .map(KeyRange::bytes)
+            .toList();
+      }
+
+      @Override
+      public void endBatch() {
+        unconfirmedWrites.endDeleteBatch(clear);
+      }
+    };
+  }
+
   private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
     writeListener.accept(clear.range);
     boolean queued = false;
@@ -487,24 +469,78 @@ final class DefaultWriteSequencer implements WriteSequencer {
       loadRevoker.markClear(clear.range, clear.deleter);
       unconfirmedWrites.recordSuccess(clear);
     } else {
-      queued =
-          unconfirmedWrites.recordFailure(clear, failure)
-              || onReplayOverflow(
-                  clear.range, clear.deleter, () -> unconfirmedWrites.forget(clear));
+      queued = unconfirmedWrites.recordFailure(clear, failure);
     }
     clear.attemptSucceeded.complete(failure == null);
     return queued;
   }
 
-  private boolean onReplayOverflow(KeyRange range, Deleter deleter, Runnable forget) {
-    return !cache.engine().isClosed()
-        && unconfirmedWrites.onReplayOverflow(
-            range, deleter, deleter.cachePatternOf(range), forget);
+  private CompletableFuture<?> replayClear(KeyRange range) {
+    PendingClear clear = unconfirmedWrites.findQueuedClear(range);
+    if (clear == null) {
+      return COMPLETED_FUTURE;
+    }
+    if (unconfirmedWrites.tryBeginRetry(clear)) {
+      clearBackoff
+          .repeat(range, clear.deleter, () -> sendClear(clear, clear.deleter.scanning()))
+          .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
+    }
+    return clear.attemptSucceeded;
+  }
+
+  @Override
+  public void evictAgainAfter(KeyRange range, Deleter deleter, Duration delay) {
+    loadRevoker.stopMarkingEvictions();
+    unconfirmedWrites.withLock(this::getOrCreateRepeats).add(range, deleter, delay);
+  }
+
+  void dropRepeats() {
+    RepeatedEvictions known = repeats;
+    if (known != null) {
+      known.dropAll();
+    }
+  }
+
+  private RepeatedEvictions getOrCreateRepeats() {
+    RepeatedEvictions known = repeats;
+    if (known == null) {
+      known =
+          new RepeatedEvictions(
+              cache, executor, this::evictInBackground, unconfirmedWrites::whenWriteAttemptsEnd);
+      repeats = known;
+    }
+    return known;
   }
 
   @Override
   public Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     return loadRevoker.revokeRanges(ranges, deleter, own);
+  }
+
+  @Override
+  public void stopSharingLoads(KeyRange key) {
+    loadRevoker.detachInProcessLoads(key);
+    loadRevoker.detachLoads(key);
+  }
+
+  @Override
+  public void setWriteListener(Consumer<KeyRange> listener) {
+    writeListener = listener;
+  }
+
+  @Override
+  public boolean putMustRevokeLeases(
+      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
+    boolean shortLived =
+        timeToLive != null
+            && timeToLive.compareTo(Duration.ZERO) > 0
+            && timeToLive.compareTo(maxTimeUntilFill) < 0;
+    return shortLived || !own.isEmpty() || deleter.usesSignalKeys();
+  }
+
+  @Override
+  public boolean isStalled() {
+    return unconfirmedWrites.hasWriteOlderThan(WriteAttempt.maxWaitNanos(cache.engine()));
   }
 
   @Override
@@ -529,70 +565,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasUnfinishedWrite(key);
   }
 
-  @Override
-  public @Nullable Pending pending(byte[] bytes) {
-    if (isIdle()) {
-      return null;
-    }
-    KeyRange key = KeyRange.key(bytes);
-    WriteAttempt revocation = loadRevoker.findOrStartRevocation(key);
-    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
-    if (repair != null) {
-      startEviction(repair, List.of());
-    }
-    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
-    if (write == null || unconfirmedWrites.withLock(() -> write.readPolicy == ReadPolicy.NO_WAIT)) {
-      return revocation;
-    }
-    WriteAttempt attempt = retryIfFailed(write, write.deleter);
-    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
-  }
-
-  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
-    if (unconfirmedWrites.tryBeginRetry(write)) {
-      startEviction(write, revoker, List.of());
-    }
-    // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return unconfirmedWrites.withLock(() ->
-        new WriteAttempt(
-            cache.engine(),
-            write.attemptSucceeded,
-            write.attemptStartNanos,
-            write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED));
-  }
-
-  private CompletionStage<?> replay(KeyRange range) {
-    CompletableFuture<?> attempt;
-    if (range.isPattern()) {
-      attempt = replayClear(range);
-    } else {
-      KeyWrite write = unconfirmedWrites.latestWrite(range);
-      attempt =
-          write == null
-              ? COMPLETED_FUTURE
-              : retryIfFailed(write, write.deleter.forReplay()).outcome();
-    }
-    // Fail if a write is still pending, so that the replay queue tries again.
-    return attempt.thenCompose(ignored ->
-        (range.isPattern()
-                    ? unconfirmedWrites.findQueuedClear(range)
-                    : unconfirmedWrites.latestWrite(range))
-                == null
-            ? COMPLETED_FUTURE
-            : CompletableFuture.failedFuture(new CancellationException()));
-  }
-
-  private CompletableFuture<?> replayClear(KeyRange range) {
-    PendingClear clear = unconfirmedWrites.findQueuedClear(range);
-    if (clear == null) {
-      return COMPLETED_FUTURE;
-    }
-    if (unconfirmedWrites.tryBeginRetry(clear)) {
-      clearBackoff
-          .repeat(range, clear.deleter, () -> sendClear(clear, clear.deleter.scanning()))
-          .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
-    }
-    return clear.attemptSucceeded;
+  int queuedReplayCount() {
+    return unconfirmedWrites.replayQueue.size();
   }
 
   @Override
@@ -616,10 +590,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
     return CompletableFuture.allOf(
         all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
-  }
-
-  int queuedReplayCount() {
-    return unconfirmedWrites.replayQueue.size();
   }
 
   /** Finishes the writes for a shutdown, including the evictions that wait to be repeated. */

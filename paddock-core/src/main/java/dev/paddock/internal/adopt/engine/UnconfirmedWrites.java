@@ -57,7 +57,6 @@ final class UnconfirmedWrites {
   final ReplayQueue<KeyRange> replayQueue;
   private final LongKeyBudget<KeyRange> longKeys;
 
-  private final Object lock = new Object();
   private final Map<KeyRange, KeyWrite> latestWrites = new ConcurrentHashMap<>();
   private final List<PendingClear> pendingClears = new CopyOnWriteArrayList<>();
 
@@ -79,16 +78,8 @@ final class UnconfirmedWrites {
     this.longKeys = new LongKeyBudget<>(replayQueue::contains);
   }
 
-  <T extends @Nullable Object> T withLock(Supplier<T> steps) {
-    synchronized (lock) {
-      return steps.get();
-    }
-  }
-
-  private void runWithLock(Runnable steps) {
-    synchronized (lock) {
-      steps.run();
-    }
+  synchronized <T extends @Nullable Object> T withLock(Supplier<T> steps) {
+    return steps.get();
   }
 
   boolean isEmpty() {
@@ -96,59 +87,57 @@ final class UnconfirmedWrites {
   }
 
   /** Counts a failed write too, because each of its retries is recent. */
-  boolean hasWriteOlderThan(long nanos) {
+  synchronized boolean hasWriteOlderThan(long nanos) {
     long now = nowNanos();
-    return withLock(() ->
-        latestWrites.values().stream()
-            .anyMatch(write -> write.failed || now - write.attemptStartNanos >= nanos));
+    return latestWrites.values().stream()
+        .anyMatch(write -> write.failed || now - write.attemptStartNanos >= nanos);
   }
 
-  CompletableFuture<?> whenWriteAttemptsEnd() {
-    return withLock(() ->
-        CompletableFuture.allOf(
-            Stream.concat(
-                    latestWrites.values().stream().map(write -> write.attemptSucceeded),
-                    pendingClears.stream().map(clear -> clear.attemptSucceeded))
-                .toArray(CompletableFuture[]::new)));
+  synchronized CompletableFuture<?> whenWriteAttemptsEnd() {
+    return CompletableFuture.allOf(
+        Stream.concat(
+                latestWrites.values().stream().map(write -> write.attemptSucceeded),
+                pendingClears.stream().map(clear -> clear.attemptSucceeded))
+            .toArray(CompletableFuture[]::new));
   }
 
   /** Returns the background and failed writes, except those that use a custom cache writer. */
-  List<KeyWrite> resendableWrites() {
-    return withLock(() ->
-        latestWrites.values().stream()
-            .filter(
-                write -> write.readPolicy != ReadPolicy.NO_WAIT && write.deleter.knowsValueKeys())
-            .toList());
+  synchronized List<KeyWrite> resendableWrites() {
+    return latestWrites.values().stream()
+        .filter(write -> write.readPolicy != ReadPolicy.NO_WAIT && write.deleter.knowsValueKeys())
+        .toList();
   }
 
   /** Returns the background and queued clears, except those that use a custom cache writer. */
-  List<PendingClear> resendableClears() {
-    return withLock(() ->
-        pendingClears.stream()
-            .filter(
-                clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
-            .filter(clear -> clear.deleter.knowsValueKeys())
-            .toList());
+  synchronized List<PendingClear> resendableClears() {
+    return pendingClears.stream()
+        .filter(clear -> clear.state == State.BACKGROUND || clear.state == State.QUEUED_FOR_REPLAY)
+        .filter(clear -> clear.deleter.knowsValueKeys())
+        .toList();
   }
 
-  KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
-    return withLock(() -> {
-      KeyWrite write = registerLatestWrite(key, deleter, isPut);
-      if (background) {
-        write.tightenReadPolicy(
-            isPut ? ReadPolicy.WAIT_THEN_READ : ReadPolicy.MISS_UNLESS_CONFIRMED);
+  synchronized KeyWrite add(KeyRange key, Deleter deleter, boolean isPut, boolean background) {
+    KeyWrite write = registerLatestWrite(key, deleter, isPut);
+    if (background) {
+      write.tightenReadPolicy(isPut ? ReadPolicy.WAIT_THEN_READ : ReadPolicy.MISS_UNLESS_CONFIRMED);
+    }
+    if (isCoveredByPendingClear(key)) {
+      write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+    }
+    for (PendingClear clear : pendingClears) {
+      if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
+        clear.hasLaterPut |= isPut;
+        exemptKey(clear, key, !isPut);
       }
-      if (isCoveredByPendingClear(key)) {
-        write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-      }
-      for (PendingClear clear : pendingClears) {
-        if (clear.state != State.REVOKING_LEASES_ONLY && clear.matchesPattern(key)) {
-          clear.hasLaterPut |= isPut;
-          exemptKey(clear, key, !isPut);
-        }
-      }
-      return write;
-    });
+    }
+    return write;
+  }
+
+  /** Adds a background eviction, which leaves a value with the given digest in place. */
+  synchronized KeyWrite addEviction(KeyRange key, Deleter deleter, @Nullable String keptDigest) {
+    KeyWrite write = add(key, deleter, /* isPut= */ false, /* background= */ true);
+    write.keptDigest = keptDigest;
+    return write;
   }
 
   private KeyWrite registerLatestWrite(KeyRange key, Deleter deleter, boolean isPut) {
@@ -183,21 +172,19 @@ final class UnconfirmedWrites {
    * If a pending clear has yet to delete a key, registers and returns an eviction of that key. The
    * reader sends this eviction instead of waiting for the whole clear.
    */
-  @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
-    return withLock(() -> {
-      KeyWrite current = latestWrites.get(key);
-      for (PendingClear clear : pendingClears) {
-        if (clear.hidesValuesFromReaders()
-            && clear.covers(key)
-            && (current == null || current.sequenceNumber < clear.sequenceNumber)) {
-          KeyWrite write = registerLatestWrite(key, clear.deleter, false);
-          write.startedByReader = true;
-          write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-          return write;
-        }
+  synchronized @Nullable KeyWrite registerEvictionIfCleared(KeyRange key) {
+    KeyWrite current = latestWrites.get(key);
+    for (PendingClear clear : pendingClears) {
+      if (clear.hidesValuesFromReaders()
+          && clear.covers(key)
+          && (current == null || current.sequenceNumber < clear.sequenceNumber)) {
+        KeyWrite write = registerLatestWrite(key, clear.deleter, false);
+        write.startedByReader = true;
+        write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+        return write;
       }
-      return null;
-    });
+    }
+    return null;
   }
 
   /**
@@ -205,17 +192,15 @@ final class UnconfirmedWrites {
    * the key's leases with the returned deleter, instead of waiting for a scan. If no scan covers
    * the key, returns null.
    */
-  @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
-    return withLock(() -> {
-      Deleter found = null;
-      for (PendingClear clear : pendingClears) {
-        if (clear.state == State.REVOKING_LEASES_ONLY && clear.covers(key)) {
-          exemptKey(clear, key, true);
-          found = clear.deleter;
-        }
+  synchronized @Nullable Deleter exemptFromLeaseScans(KeyRange key) {
+    Deleter found = null;
+    for (PendingClear clear : pendingClears) {
+      if (clear.state == State.REVOKING_LEASES_ONLY && clear.covers(key)) {
+        exemptKey(clear, key, true);
+        found = clear.deleter;
       }
-      return found;
-    });
+    }
+    return found;
   }
 
   boolean isEvicting(KeyRange range) {
@@ -232,110 +217,115 @@ final class UnconfirmedWrites {
     return latestWrites.get(key);
   }
 
-  boolean tryBeginRetry(KeyWrite write) {
-    return withLock(() -> {
-      boolean due = write.failed && write.attemptSucceeded.isDone();
-      if (due) {
-        write.attemptSucceeded = new CompletableFuture<>();
-        write.attemptStartNanos = nowNanos();
-      }
-      return due;
-    });
-  }
-
   /**
    * Decides whether a write may be sent now. An eviction that is ready is sent even if a newer
    * eviction has begun. If each eviction gave way to the next, the key might never be deleted.
    */
-  SendDecision decideSend(KeyWrite write) {
-    return withLock(() -> {
-      KeyWrite latest = latestWrites.get(write.key);
-      CompletableFuture<?> busy = whenRunningCommandsEnd(write.key);
-      if (latest == null) {
-        return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
-      }
-      if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
-        return new SendDecision.Skip(latest.attemptSucceeded);
-      }
-      if (!busy.isDone()) {
-        return new SendDecision.Wait(busy);
-      }
-      commandsInFlight.put(write.key, new CompletableFuture<>());
-      return new SendDecision.Send();
-    });
+  synchronized SendDecision decideSend(KeyWrite write) {
+    KeyWrite latest = latestWrites.get(write.key);
+    CompletableFuture<?> busy = whenRunningCommandsEnd(write.key);
+    if (latest == null) {
+      return new SendDecision.Skip(completedFuture(!isCoveredByPendingClear(write.key)));
+    }
+    if (latest != write && (latest.isPut || write.isPut || !busy.isDone())) {
+      return new SendDecision.Skip(latest.attemptSucceeded);
+    }
+    if (!busy.isDone()) {
+      return new SendDecision.Wait(busy);
+    }
+    commandsInFlight.put(write.key, new CompletableFuture<>());
+    return new SendDecision.Send();
   }
 
   void onCommandEnded(KeyWrite write) {
     requireNonNull(withLock(() -> commandsInFlight.remove(write.key))).complete(true);
   }
 
-  CompletableFuture<?> whenRunningCommandsEnd(KeyRange key) {
-    return withLock(() -> {
-      CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
-      for (PendingClear clear : pendingClears) {
-        if (clear.inCurrentBatch.test(key)) {
-          busy = CompletableFuture.allOf(busy, clear.whenBatchEnds);
-        }
+  synchronized CompletableFuture<?> whenRunningCommandsEnd(KeyRange key) {
+    CompletableFuture<?> busy = commandsInFlight.getOrDefault(key, COMPLETED_FUTURE);
+    for (PendingClear clear : pendingClears) {
+      if (clear.inCurrentBatch.test(key)) {
+        busy = CompletableFuture.allOf(busy, clear.whenBatchEnds);
       }
-      return busy;
-    });
+    }
+    return busy;
   }
 
-  void recordSuccess(KeyWrite write) {
-    runWithLock(() -> {
-      if (latestWrites.remove(write.key, write)) {
-        if (write.startedByReader) {
-          pendingClears.stream()
-              .filter(clear -> clear.sequenceNumber < write.sequenceNumber)
-              .forEach(clear -> exemptKey(clear, write.key, true));
-        }
-        dequeueReplay(write.key, true);
+  synchronized void recordSuccess(KeyWrite write) {
+    if (latestWrites.remove(write.key, write)) {
+      if (write.startedByReader) {
+        pendingClears.stream()
+            .filter(clear -> clear.sequenceNumber < write.sequenceNumber)
+            .forEach(clear -> exemptKey(clear, write.key, true));
       }
-    });
+      dequeueReplay(write.key, true);
+    }
   }
 
-  /** Records a failed write, and queues a replay if needed. Returns false if the queue is full. */
+  /** Returns whether a replay or another write will make up for the failed write. */
   boolean recordFailure(KeyWrite write, @Nullable String digest, Throwable failure) {
-    return withLock(() -> {
-      KeyWrite latest = latestWrites.get(write.key);
-      if (latest != null) {
-        latest.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
-      }
-      if (latest != write || write.failed) {
-        return true;
-      }
-      if (write.startedByReader && !write.supersededEarlierWrite) {
-        latestWrites.remove(write.key);
-        return true;
-      }
-      write.failed = true;
-      write.keptDigest = digest;
-      return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
-          && longKeys.tryReserve(write.key, write.key.text().length())
-          && enqueueReplay(write.key, failure);
-    });
+    return tryQueue(write, digest, failure)
+        || onReplayOverflow(write.key, write.deleter, () -> latestWrites.remove(write.key, write));
   }
 
-  PendingClear add(KeyRange range, Deleter deleter, State state) {
-    return withLock(() -> {
-      PendingClear clear = new PendingClear(range, deleter, nextSequence++, state);
-      if (pendingClears.size() < MAX_TRACKED_CLEARS) {
-        pendingClears.add(clear);
-      }
-      return clear;
-    });
+  /** Queues a failed write for replay if needed. Returns false if there is no room for it. */
+  private synchronized boolean tryQueue(
+      KeyWrite write, @Nullable String digest, Throwable failure) {
+    KeyWrite latest = latestWrites.get(write.key);
+    if (latest != null) {
+      latest.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED;
+    }
+    if (latest != write || write.failed) {
+      return true;
+    }
+    if (write.startedByReader && !write.supersededEarlierWrite) {
+      latestWrites.remove(write.key);
+      return true;
+    }
+    write.failed = true;
+    write.keptDigest = digest;
+    return (replayQueue.contains(write.key) || replayQueue.size() < maxQueuedKeys)
+        && longKeys.tryReserve(write.key, write.key.text().length())
+        && enqueueReplay(write.key, failure);
+  }
+
+  synchronized boolean tryBeginRetry(KeyWrite write) {
+    boolean due = write.failed && write.attemptSucceeded.isDone();
+    if (due) {
+      write.attemptSucceeded = new CompletableFuture<>();
+      write.attemptStartNanos = nowNanos();
+    }
+    return due;
+  }
+
+  synchronized boolean delaysReaders(KeyWrite write) {
+    return write.readPolicy != ReadPolicy.NO_WAIT;
+  }
+
+  synchronized WriteAttempt latestAttempt(KeyWrite write) {
+    // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
+    boolean trustsValue = write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED;
+    return new WriteAttempt(
+        cache.engine(), write.attemptSucceeded, write.attemptStartNanos, trustsValue);
+  }
+
+  synchronized PendingClear add(KeyRange range, Deleter deleter, State state) {
+    PendingClear clear = new PendingClear(range, deleter, nextSequence++, state);
+    if (pendingClears.size() < MAX_TRACKED_CLEARS) {
+      pendingClears.add(clear);
+    }
+    return clear;
   }
 
   /** Returns the keys whose background or failed puts could reach Redis after the clear. */
-  List<KeyRange> keysWithUnconfirmedPuts(PendingClear clear) {
-    return withLock(() ->
-        latestWrites.values().stream()
-            .filter(write ->
-                write.isPut
-                    && write.readPolicy != ReadPolicy.NO_WAIT
-                    && clear.matchesPattern(write.key))
-            .map(write -> write.key)
-            .toList());
+  synchronized List<KeyRange> keysWithUnconfirmedPuts(PendingClear clear) {
+    return latestWrites.values().stream()
+        .filter(write ->
+            write.isPut
+                && write.readPolicy != ReadPolicy.NO_WAIT
+                && clear.matchesPattern(write.key))
+        .map(write -> write.key)
+        .toList();
   }
 
   boolean hasBackgroundPut(KeyRange range) {
@@ -351,26 +341,26 @@ final class UnconfirmedWrites {
                     && covered.test(write.key)));
   }
 
-  boolean hasUnfinishedWrite(KeyRange key) {
-    return withLock(() -> {
-      KeyWrite latest = latestWrites.get(key);
-      return (latest != null && latest.readPolicy != ReadPolicy.NO_WAIT)
-          || isCoveredByPendingClear(key);
-    });
+  synchronized boolean hasUnfinishedWrite(KeyRange key) {
+    KeyWrite latest = latestWrites.get(key);
+    return (latest != null && latest.readPolicy != ReadPolicy.NO_WAIT)
+        || isCoveredByPendingClear(key);
   }
 
-  @Nullable PendingClear findQueuedClear(KeyRange range) {
-    return withLock(() -> latestClear(range, State.QUEUED_FOR_REPLAY));
+  boolean awaitsReplay(KeyRange range) {
+    return range.isPattern() ? findQueuedClear(range) != null : latestWrites.containsKey(range);
   }
 
-  boolean tryBeginRetry(PendingClear clear) {
-    return withLock(() -> {
-      boolean due = !clear.isRunning();
-      if (due) {
-        clear.attemptSucceeded = new CompletableFuture<>();
-      }
-      return due;
-    });
+  synchronized @Nullable PendingClear findQueuedClear(KeyRange range) {
+    return latestClear(range, State.QUEUED_FOR_REPLAY);
+  }
+
+  synchronized boolean tryBeginRetry(PendingClear clear) {
+    boolean due = !clear.isRunning();
+    if (due) {
+      clear.attemptSucceeded = new CompletableFuture<>();
+    }
+    return due;
   }
 
   private @Nullable PendingClear latestClear(KeyRange range, State state) {
@@ -382,15 +372,13 @@ final class UnconfirmedWrites {
   }
 
   /** Begins a batch of deletes. Returns the scanned keys that the clear may still delete. */
-  List<KeyRange> beginDeleteBatch(PendingClear clear, List<KeyRange> found) {
-    return withLock(() -> {
-      boolean givenUp = clear.state == State.DROPPED;
-      List<KeyRange> due =
-          found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
-      clear.inCurrentBatch = new HashSet<>(due)::contains;
-      clear.whenBatchEnds = new CompletableFuture<>();
-      return due;
-    });
+  synchronized List<KeyRange> beginDeleteBatch(PendingClear clear, List<KeyRange> found) {
+    boolean givenUp = clear.state == State.DROPPED;
+    List<KeyRange> due =
+        found.stream().filter(key -> !givenUp && !clear.exemptKeys.containsKey(key)).toList();
+    clear.inCurrentBatch = new HashSet<>(due)::contains;
+    clear.whenBatchEnds = new CompletableFuture<>();
+    return due;
   }
 
   /**
@@ -398,16 +386,14 @@ final class UnconfirmedWrites {
    * clear was requested, the clear would delete the new value. In that case, this method drops the
    * clear and returns false.
    */
-  boolean tryBeginUnfilteredClear(PendingClear clear) {
-    return withLock(() -> {
-      if (clear.hasLaterPut) {
-        dropClear(clear);
-        return false;
-      }
-      clear.inCurrentBatch = clear::matchesPattern;
-      clear.whenBatchEnds = new CompletableFuture<>();
-      return true;
-    });
+  synchronized boolean tryBeginUnfilteredClear(PendingClear clear) {
+    if (clear.hasLaterPut) {
+      dropClear(clear);
+      return false;
+    }
+    clear.inCurrentBatch = clear::matchesPattern;
+    clear.whenBatchEnds = new CompletableFuture<>();
+    return true;
   }
 
   void endDeleteBatch(PendingClear clear) {
@@ -427,20 +413,18 @@ final class UnconfirmedWrites {
     cache.events().onInvalidationOverflow(toStoreKey(clear.range), false);
   }
 
-  void recordSuccess(PendingClear clear) {
-    runWithLock(() -> {
-      if (clear.state == State.DROPPED) {
-        return;
-      }
-      pendingClears.remove(clear);
-      removeClearsSupersededBy(clear);
-      if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
-        dequeueReplay(clear.range, true);
-      }
-      if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
-        cache.events().onOverflowResolved();
-      }
-    });
+  synchronized void recordSuccess(PendingClear clear) {
+    if (clear.state == State.DROPPED) {
+      return;
+    }
+    pendingClears.remove(clear);
+    removeClearsSupersededBy(clear);
+    if (latestClear(clear.range, State.QUEUED_FOR_REPLAY) == null) {
+      dequeueReplay(clear.range, true);
+    }
+    if (pendingClears.stream().noneMatch(other -> other.state == State.DROPPED)) {
+      cache.events().onOverflowResolved();
+    }
   }
 
   private void removeClearsSupersededBy(PendingClear clear) {
@@ -450,29 +434,32 @@ final class UnconfirmedWrites {
             && !other.isRunning());
   }
 
-  /** Queues a failed clear for replay if needed. Returns false if there is no room for it. */
   boolean recordFailure(PendingClear clear, Throwable failure) {
-    return withLock(() -> {
-      if (clear.state == State.QUEUED_FOR_REPLAY || clear.state == State.DROPPED) {
-        return true;
-      }
-      PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
-      if (other != null && other.sequenceNumber > clear.sequenceNumber) {
-        pendingClears.remove(clear);
-        return true;
-      }
-      if (!pendingClears.contains(clear) || !enqueueReplay(clear.range, failure)) {
-        return false;
-      }
-      clear.state = State.QUEUED_FOR_REPLAY;
-      // The replay skips keys that were written after the clear. Until such a write is
-      // confirmed, its key may still hold the old value, which readers must not get.
-      latestWrites.values().stream()
-          .filter(write -> clear.matchesPattern(write.key))
-          .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
-      removeClearsSupersededBy(clear);
+    return tryQueue(clear, failure)
+        || onReplayOverflow(clear.range, clear.deleter, () -> forget(clear));
+  }
+
+  /** Queues a failed clear for replay if needed. Returns false if there is no room for it. */
+  private synchronized boolean tryQueue(PendingClear clear, Throwable failure) {
+    if (clear.state == State.QUEUED_FOR_REPLAY || clear.state == State.DROPPED) {
       return true;
-    });
+    }
+    PendingClear other = latestClear(clear.range, State.QUEUED_FOR_REPLAY);
+    if (other != null && other.sequenceNumber > clear.sequenceNumber) {
+      pendingClears.remove(clear);
+      return true;
+    }
+    if (!pendingClears.contains(clear) || !enqueueReplay(clear.range, failure)) {
+      return false;
+    }
+    clear.state = State.QUEUED_FOR_REPLAY;
+    // The replay skips keys that were written after the clear. Until such a write is
+    // confirmed, its key may still hold the old value, which readers must not get.
+    latestWrites.values().stream()
+        .filter(write -> clear.matchesPattern(write.key))
+        .forEach(write -> write.readPolicy = ReadPolicy.MISS_UNLESS_CONFIRMED);
+    removeClearsSupersededBy(clear);
+    return true;
   }
 
   private boolean enqueueReplay(KeyRange range, Throwable failure) {
@@ -511,9 +498,12 @@ final class UnconfirmedWrites {
    * whole cache. If the clear cannot be queued or might delete data outside this cache, returns
    * false, and this process treats the failed write's keys as misses instead.
    */
-  boolean onReplayOverflow(
-      KeyRange range, Deleter deleter, Deleter.@Nullable CachePattern scope, Runnable forget) {
-    return withLock(() -> {
+  private boolean onReplayOverflow(KeyRange range, Deleter deleter, Runnable forget) {
+    if (cache.engine().isClosed()) {
+      return false;
+    }
+    Deleter.CachePattern scope = deleter.cachePatternOf(range);
+    synchronized (this) {
       boolean cleared = scope != null && scope.exclusive() && tryQueueClear(scope.range(), deleter);
       if (!cleared) {
         trackAsDropped(
@@ -526,7 +516,7 @@ final class UnconfirmedWrites {
       forget.run();
       cache.events().onInvalidationOverflow(toStoreKey(range), cleared);
       return cleared;
-    });
+    }
   }
 
   private boolean tryQueueClear(KeyRange range, Deleter deleter) {
@@ -549,10 +539,6 @@ final class UnconfirmedWrites {
       pendingClears.add(dropped);
     }
     dropped.coverDroppedWrite(range, nextSequence++);
-  }
-
-  void forget(KeyWrite write) {
-    latestWrites.remove(write.key, write);
   }
 
   void forget(PendingClear clear) {

@@ -121,7 +121,7 @@ final class ClaimMutations {
         of(
             "slow-put-revives-evicted",
             "a reader that outwaits a put trusts the value that was evicted before it",
-            ORDERED_WRITES_FILE,
+            UNCONFIRMED_WRITES_FILE,
             "write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED",
             "write.isPut && !write.failed"),
         of(
