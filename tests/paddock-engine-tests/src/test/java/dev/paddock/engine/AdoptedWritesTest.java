@@ -17,6 +17,8 @@ import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.Grant.Fill;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.WriteSequencer;
+import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.outbox.Invalidators;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.redis.internal.store.AdoptedForm;
@@ -254,6 +256,23 @@ final class AdoptedWritesTest {
     clear.recordFailure(new TimeoutException());
 
     assertThat(read(K)).isEqualTo("nil");
+  }
+
+  @Test
+  void failedEvictionOfTheOutbox_isReplayedWithoutARelay() {
+    set(K, "old");
+    Invalidator outbox = Invalidators.of(a.node.paddock);
+    fleet.redis.setInterceptor(_ -> RequestFate.NOT_SENT);
+    CompletionStage<?> sent = outbox.send(outbox.ofKey(a.cache, bytes(K)));
+    fleet.env.run();
+    assertThat(sent).isCompletedExceptionally();
+    assertThat(a.cache.queuedInvalidations()).isOne();
+
+    fleet.redis.setInterceptor(_ -> RequestFate.DELIVERED);
+    fleet.advance(RECOVERY);
+
+    assertThat(stored(K)).isEqualTo("nil");
+    assertThat(a.cache.queuedInvalidations()).isZero();
   }
 
   @Test
