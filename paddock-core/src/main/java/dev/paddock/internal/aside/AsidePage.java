@@ -6,7 +6,6 @@ package dev.paddock.internal.aside;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.Cache;
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.adopt.ObserveModeStats;
 import dev.paddock.internal.adopt.Protector;
@@ -57,7 +56,7 @@ final class AsidePage<K, V> implements BulkGet.Page<K, V> {
   }
 
   private void prefetch(List<AsideKey<V>> keys) {
-    WriteSequencer writes = Protector.of(keys.getFirst().engine()).writeSequencer();
+    WriteSequencer writes = keys.getFirst().protector().writeSequencer();
     // Leave out the keys that this process is still writing. A single read waits for those writes.
     List<AsideKey<V>> settled =
         writes.isIdle()
@@ -78,7 +77,7 @@ final class AsidePage<K, V> implements BulkGet.Page<K, V> {
   }
 
   @Override
-  public <T, E extends Exception> @Nullable T trace(Cache<?, ?> engine, ValueLoader<T, E> loader)
+  public <T, E extends Exception> @Nullable T trace(Protector protector, ValueLoader<T, E> loader)
       throws E {
     return requireNonNull(firstKey).load(loader);
   }

@@ -7,7 +7,6 @@ package dev.paddock.internal.aside;
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.adopt.Deleter;
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.WriteSequencer.Change;
 import dev.paddock.internal.adopt.WriteSequencer.Write;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
@@ -63,7 +62,7 @@ final class BatchDelete<V> {
       for (Write write : writes.subList(deletedKeyCount, writes.size())) {
         queued &= write.recordFailure(e);
       }
-      if (!queued || !firstKey.engine().configuration().returnWhenQueued()) {
+      if (!queued || !firstKey.protector().configuration().returnWhenQueued()) {
         throw e;
       }
     }
@@ -124,7 +123,8 @@ final class BatchDelete<V> {
   }
 
   private Write registerDelete(AsideKey<V> key, Deleter deleter) {
-    return Protector.of(firstKey.engine())
+    return firstKey
+        .protector()
         .writeSequencer()
         .begin(new Change(toKeyRange(key), null, deleter, ActiveLoad.grantsOfCurrentThread()));
   }

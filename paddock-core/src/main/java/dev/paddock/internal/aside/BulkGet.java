@@ -6,10 +6,10 @@ package dev.paddock.internal.aside;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.Cache;
 import dev.paddock.CacheAside.BulkValueLoader;
 import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.adopt.ObserveModeStats;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.BulkClaimLoop;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
@@ -37,7 +37,7 @@ public final class BulkGet<K, V, E extends Exception> {
     List<KeyRead<V>> read(List<K> keys);
 
     /** Runs the loader of claimed keys, inside a tracing span if there is one. */
-    <T, E extends Exception> @Nullable T trace(Cache<?, ?> engine, ValueLoader<T, E> loader)
+    <T, E extends Exception> @Nullable T trace(Protector protector, ValueLoader<T, E> loader)
         throws E;
 
     /** Returns the counters of observe mode, or null if the last read was not measured. */
@@ -48,7 +48,7 @@ public final class BulkGet<K, V, E extends Exception> {
    * The keys that can be loaded together. A cache decorator may spread its keys over engines. A
    * refresh is kept apart from the misses, because its failure must not fail the call.
    */
-  private record Group(Cache<?, ?> engine, boolean refresh) {}
+  private record Group(Protector protector, boolean refresh) {}
 
   private final Page<K, V> page;
   private final BulkValueLoader<K, ? extends V, E> loader;
@@ -92,7 +92,7 @@ public final class BulkGet<K, V, E extends Exception> {
         case KeyRead.Claimed<V> claimed ->
             groups
                 .computeIfAbsent(
-                    new Group(claimed.loop().engine(), claimed.loop().isRefresh()),
+                    new Group(claimed.loop().protector(), claimed.loop().isRefresh()),
                     _ -> new LinkedHashMap<>())
                 .put(key, claimed);
       }
@@ -101,7 +101,7 @@ public final class BulkGet<K, V, E extends Exception> {
       loadUnprotected(unprotected);
     }
     for (Map.Entry<Group, Map<K, KeyRead.Claimed<V>>> group : groups.entrySet()) {
-      loadOrWait(group.getKey().engine(), group.getValue());
+      loadOrWait(group.getKey().protector(), group.getValue());
     }
   }
 
@@ -112,7 +112,7 @@ public final class BulkGet<K, V, E extends Exception> {
     results.forEach((key, value) -> requireNonNull(misses.get(key)).store().accept(value));
   }
 
-  private void loadOrWait(Cache<?, ?> engine, Map<K, KeyRead.Claimed<V>> keys) throws E {
+  private void loadOrWait(Protector protector, Map<K, KeyRead.Claimed<V>> keys) throws E {
     Map<K, ClaimLoop<V>> loops = new LinkedHashMap<>();
     keys.forEach((key, claimed) -> loops.put(key, claimed.loop()));
     if (values.size() > 1) {
@@ -124,17 +124,17 @@ public final class BulkGet<K, V, E extends Exception> {
         if (loads.isEmpty()) {
           claims.await();
         } else {
-          loadAndStore(engine, keys, loads, claims);
+          loadAndStore(protector, keys, loads, claims);
         }
       }
       values.putAll(claims.values());
     } catch (ClaimLoop.SharedFailureException shared) {
-      throw AsideRead.<E>unwrap(shared, engine);
+      throw AsideRead.<E>unwrap(shared, protector);
     }
   }
 
   private void loadAndStore(
-      Cache<?, ?> engine,
+      Protector protector,
       Map<K, KeyRead.Claimed<V>> keys,
       Map<K, ActiveLoad> loads,
       BulkClaimLoop<K, V> claims)
@@ -147,7 +147,7 @@ public final class BulkGet<K, V, E extends Exception> {
       results =
           ActiveLoad.<Map<K, @Nullable V>, E>runTogether(
               List.copyOf(loads.values()),
-              () -> page.trace(engine, () -> callLoader(loads.keySet())));
+              () -> page.trace(protector, () -> callLoader(loads.keySet())));
     } catch (Throwable e) {
       if (!claims.onFailed(e, Thread.currentThread().isInterrupted()).join()) {
         throw e;

@@ -206,8 +206,8 @@ public final class StoreCacheAside<V> implements Deleter {
     }
 
     @Override
-    public Cache<?, ?> engine() {
-      return cache;
+    public Protector protector() {
+      return cache.protector();
     }
 
     @Override
@@ -311,7 +311,7 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public boolean wasEvictedByCaller() {
-      return Protector.of(cache).ownEvictions().cover(bytes);
+      return protector().ownEvictions().cover(bytes);
     }
 
     @Override
@@ -369,12 +369,13 @@ public final class StoreCacheAside<V> implements Deleter {
 
     @Override
     public void beforeDelete(List<KeyRange> ranges) {
-      ranges.forEach(Protector.of(cache).ownEvictions()::add);
+      ranges.forEach(cache.protector().ownEvictions()::add);
     }
 
     @Override
     public void revokeInBackground(List<KeyRange> ranges) {
-      Protector.of(cache)
+      cache
+          .protector()
           .writeSequencer()
           .revokeLeases(ranges, deleter(), ActiveLoad.grantsOfCurrentThread());
     }

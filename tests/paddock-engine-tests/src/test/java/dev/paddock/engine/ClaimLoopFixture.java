@@ -10,9 +10,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.AppKey;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
@@ -115,8 +115,8 @@ abstract class ClaimLoopFixture {
     }
 
     @Override
-    public Cache<?, ?> engine() {
-      return node.cache;
+    public Protector protector() {
+      return node.protector;
     }
 
     @Override

@@ -8,9 +8,9 @@ import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.Cache;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.AppKey;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
@@ -35,7 +35,7 @@ final class RefreshingCallerTest {
   private final AdoptedNode parts = pages.withCache("parts", b -> b);
   private final AdoptedNode rows = pages.withCache("rows", b -> b.loadLimit("db", 1));
 
-  private record Key(Cache<?, ?> engine, String id) implements AppKey<String> {
+  private record Key(Protector protector, String id) implements AppKey<String> {
     @Override
     public SharingScope sharingScope() {
       return SharingScope.FLEET;
@@ -83,7 +83,7 @@ final class RefreshingCallerTest {
   private CompletableFuture<String> refresh(
       Function<ActiveLoad, CompletableFuture<String>> method) {
     var hit = new AppKey.Hit<>("old", bytes("old"), TTL);
-    CompletableFuture<String> result = call(new Key(pages.cache, "page"), null, hit, method);
+    CompletableFuture<String> result = call(new Key(pages.protector, "page"), null, hit, method);
     fleet.advance(Duration.ofMillis(50));
     return result;
   }
@@ -102,13 +102,13 @@ final class RefreshingCallerTest {
   }
 
   private CompletableFuture<String> part(ActiveLoad parent) {
-    return call(new Key(parts.cache, "part"), parent, null, this::row);
+    return call(new Key(parts.protector, "part"), parent, null, this::row);
   }
 
   /** Reads a row and, like many real methods, returns a fallback if the source is overloaded. */
   private CompletableFuture<String> row(ActiveLoad parent) {
     return call(
-            new Key(rows.cache, "row"),
+            new Key(rows.protector, "row"),
             parent,
             null,
             load -> CompletableFuture.completedFuture("new"))

@@ -4,9 +4,9 @@
  */
 package dev.paddock.internal.adopt.miss;
 
-import dev.paddock.Cache;
 import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.adopt.Protector;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -48,7 +48,7 @@ public interface AppKey<V> {
     }
   }
 
-  Cache<?, ?> engine();
+  Protector protector();
 
   /** Returns the key's ID in this process. Annotated methods and cache-asides use the same ID. */
   Object id();

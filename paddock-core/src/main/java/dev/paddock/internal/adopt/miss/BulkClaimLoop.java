@@ -10,7 +10,6 @@ import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.adopt.ClaimBatch;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Protector;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -65,8 +64,7 @@ public final class BulkClaimLoop<K, V> implements AutoCloseable {
     this.loops = loops;
     this.blocking = blocking;
     this.unclaimed = new ArrayList<>(loops.keySet());
-    this.batch =
-        Protector.of(loops.values().iterator().next().engine()).newClaimBatch(this::onGranted);
+    this.batch = loops.values().iterator().next().protector().newClaimBatch(this::onGranted);
   }
 
   private void onGranted(Runnable permitRelease) {

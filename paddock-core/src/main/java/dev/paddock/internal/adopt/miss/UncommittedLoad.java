@@ -49,7 +49,7 @@ public final class UncommittedLoad {
     volatile long target;
 
     Undo(AppKey<?> key, long target) {
-      this.protector = Protector.of(key.engine());
+      this.protector = key.protector();
       this.engineKey = key.engineKey();
       this.eviction = key.evictionTask();
       this.target = target;
@@ -153,7 +153,7 @@ public final class UncommittedLoad {
    * cannot recognize that value, so it evicts only if the transaction may have deleted the key.
    */
   void afterApplicationWrite(boolean written) {
-    ConfirmLoads confirms = RawValues.confirmLoads(key.engine().configuration());
+    ConfirmLoads confirms = RawValues.confirmLoads(key.protector().configuration());
     if (evictedByTransaction || (written && confirms == ConfirmLoads.ALWAYS)) {
       undo.target = Undo.ANY_VALUE;
     }

@@ -4,11 +4,16 @@
  */
 package dev.paddock.internal.adopt.miss;
 
-import dev.paddock.Cache;
+import dev.paddock.internal.adopt.Protector;
 import org.jspecify.annotations.Nullable;
 
 /** A key whose load the engine neither shares nor stores. Only the load limit applies. */
-public record UnsharedKey<V>(Cache<?, ?> engine, Object id) implements AppKey<V> {
+public record UnsharedKey<V>(Protector.Provider cache, Object id) implements AppKey<V> {
+  @Override
+  public Protector protector() {
+    return cache.protector();
+  }
+
   @Override
   public SharingScope sharingScope() {
     return SharingScope.CALLER;

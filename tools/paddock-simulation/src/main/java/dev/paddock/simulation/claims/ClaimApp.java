@@ -163,7 +163,7 @@ final class ClaimApp {
         random.nextInt(12) == 0 ? pauseUpTo(3) : new CompletableFuture<>();
     SimulatedKey missed =
         new SimulatedKey(
-            random.nextBoolean() ? cache : BlockingCallers.of(cache),
+            random.nextBoolean() ? protector : BlockingCallers.of(protector),
             key,
             reach,
             random.nextBoolean(),

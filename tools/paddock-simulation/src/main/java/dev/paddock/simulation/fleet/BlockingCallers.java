@@ -4,7 +4,6 @@
  */
 package dev.paddock.simulation.fleet;
 
-import dev.paddock.Cache;
 import dev.paddock.internal.adopt.Protector;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -21,27 +20,18 @@ public final class BlockingCallers {
   private BlockingCallers() {}
 
   /** Returns a proxy that passes {@code blocking = true} when it asks for a lease or a permit. */
-  public static Cache<?, ?> of(Cache<?, ?> cache) {
-    Object protector =
-        proxy(
-            (self, method, args) -> {
-              if (method.getName().equals("acquirePermit")) {
-                args[0] = true;
-              } else if (CLAIM_METHOD_NAMES.contains(method.getName())) {
-                args[1] = true;
-              }
-              return method.invoke(Protector.of(cache), args);
-            },
-            Protector.class);
-    return (Cache<?, ?>)
-        proxy(
-            (self, method, args) ->
-                method.getName().equals("protector") ? protector : method.invoke(cache, args),
-            Cache.class,
-            Protector.Provider.class);
-  }
-
-  private static Object proxy(InvocationHandler handler, Class<?>... types) {
-    return Proxy.newProxyInstance(Cache.class.getClassLoader(), types, handler);
+  public static Protector of(Protector protector) {
+    InvocationHandler handler =
+        (_, method, args) -> {
+          if (method.getName().equals("acquirePermit")) {
+            args[0] = true;
+          } else if (CLAIM_METHOD_NAMES.contains(method.getName())) {
+            args[1] = true;
+          }
+          return method.invoke(protector, args);
+        };
+    return (Protector)
+        Proxy.newProxyInstance(
+            Protector.class.getClassLoader(), new Class<?>[] {Protector.class}, handler);
   }
 }

@@ -94,8 +94,7 @@ final class PoolDeadlockCheck {
 
   private static CompletableFuture<?> withPermit(
       Pod pod, Claimant caller, Supplier<CompletableFuture<?>> method) {
-    UnsharedKey<String> key =
-        new UnsharedKey<>(BlockingCallers.of(pod.caches.get(LimitWorld.PLAIN_CACHE)), "a row");
+    UnsharedKey<String> key = new UnsharedKey<>(() -> BlockingCallers.of(protector(pod)), "a row");
     return new ClaimLoop<>(key, () -> caller, null, null)
         .getAsync(load -> method.get().thenApply(queried -> "a row"), new CompletableFuture<>());
   }

@@ -59,7 +59,7 @@ final class TrafficApp {
 
   private final TrafficWorld world;
   private final Pod pod;
-  private final List<Cache<?, ?>> caches;
+  private final List<Protector> caches;
   private final TrafficConnection redis;
   private final TrafficConnection deleteWatcher;
   private final WriteSequencer writes;
@@ -75,7 +75,7 @@ final class TrafficApp {
   TrafficApp(
       TrafficWorld world,
       Pod pod,
-      List<Cache<?, ?>> caches,
+      List<Protector> caches,
       @Nullable Cache<String, String> ownCache) {
     this.ownCache = ownCache;
     this.world = world;
@@ -84,7 +84,7 @@ final class TrafficApp {
     this.redis = new TrafficConnection(world, pod, false);
     this.deleteWatcher = new TrafficConnection(world, pod, true);
     // Write through the first cache. Only Incident runs have several caches, and they never write.
-    this.writes = Protector.of(caches.get(0)).writeSequencer();
+    this.writes = caches.getFirst().writeSequencer();
   }
 
   CompletableFuture<?> call(Arrival arrival) {
@@ -228,7 +228,7 @@ final class TrafficApp {
 
   private final class Invocation implements AppKey.SignalledValue<String> {
     private final Arrival arrival;
-    private final Cache<?, ?> cache;
+    private final Protector protector;
     private final TrafficCall call;
     private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     private final String redisKey;
@@ -237,7 +237,7 @@ final class TrafficApp {
 
     Invocation(Arrival arrival, @Nullable Transaction transaction) {
       this.arrival = arrival;
-      this.cache = caches.get(world.limit == null ? 0 : world.limit.cacheOf(arrival.key()));
+      this.protector = caches.get(world.limit == null ? 0 : world.limit.cacheOf(arrival.key()));
       this.call = new TrafficCall(arrival, transaction, now());
       this.redisKey = world.redisKey(arrival.key(), arrival.tenant());
     }
@@ -303,7 +303,7 @@ final class TrafficApp {
       lastReadSucceeded = !readFailed;
       SimulatedKey key = key();
       if (!readFailed && !world.isControl) {
-        Protector.of(cache).onRead(key.engineKey(), found != null);
+        protector.onRead(key.engineKey(), found != null);
       }
       if (found != null) {
         return CompletableFuture.<@Nullable String>completedFuture(text(found));
@@ -335,7 +335,7 @@ final class TrafficApp {
       if (world.shape.hasTenants) {
         SharingScope reach = readFailed ? SharingScope.CALLER : SharingScope.FLEET;
         return new SimulatedKey(
-            cache,
+            protector,
             arrival.key(),
             reach,
             false,
@@ -349,7 +349,7 @@ final class TrafficApp {
               ? SharingScope.CALLER
               : readFailed ? SharingScope.PROCESS_IN_OUTAGE : SharingScope.FLEET;
       return new SimulatedKey(
-          cache,
+          protector,
           redisKey,
           reach,
           false,

@@ -13,6 +13,7 @@ import dev.paddock.Codecs;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.Paddock;
 import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.miss.ValueAccess;
 import dev.paddock.redis.RedisReplyException;
@@ -183,10 +184,11 @@ final class TrafficWorld extends FleetWorld {
               .timeToLive(TrafficApp.TTL)
               .tagLag(Duration.ofSeconds(1))
               .build();
-      apps.put(pod.connectionName, new TrafficApp(this, pod, List.of(own), isControl ? null : own));
+      List<Protector> caches = List.of(Protector.of(own));
+      apps.put(pod.connectionName, new TrafficApp(this, pod, caches, isControl ? null : own));
       return;
     }
-    List<Cache<?, ?>> caches = new ArrayList<>();
+    List<Protector> caches = new ArrayList<>();
     for (int i = 0; i < cacheCount(); i++) {
       caches.add(buildCache(paddock, i == 0 ? "c" : "c" + i));
     }
@@ -201,12 +203,12 @@ final class TrafficWorld extends FleetWorld {
     return builder.adaptiveWaiting(true).coolDown(Duration.ZERO).maxWait(MAX_WAIT);
   }
 
-  private Cache<?, ?> buildCache(Paddock paddock, String name) {
+  private Protector buildCache(Paddock paddock, String name) {
     var builder = withSpringDefaults(paddock.cache(name, RawValues.INSTANCE));
     if (limit != null) {
       limit.apply(builder);
     }
-    return RawValues.build(builder, shape.confirmLoads);
+    return Protector.of(RawValues.build(builder, shape.confirmLoads));
   }
 
   TrafficApp app(int process) {

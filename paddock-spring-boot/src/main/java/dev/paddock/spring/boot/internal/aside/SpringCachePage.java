@@ -10,6 +10,7 @@ import dev.paddock.CacheAside.ValueLoader;
 import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.adopt.ObserveModeStats;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.aside.AsideKey;
 import dev.paddock.internal.aside.BulkGet;
@@ -158,7 +159,7 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
     Supplier<Claimant> claimant = this::newClaimant;
     ActiveLoad parent = ActiveLoad.current();
     if (!reply.allowsSharedLoad()) {
-      UnsharedEntry entry = new UnsharedEntry(reply.writerKey().cache().engine(), false);
+      UnsharedEntry entry = new UnsharedEntry(reply.writerKey().cache().protector(), false);
       return newLoad(key, entry).toKeyRead(() -> entry.newClaimLoop(claimant, parent), () -> true);
     }
     ClaimableEntry entry =
@@ -253,9 +254,9 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
   }
 
   @Override
-  public <T, E extends Exception> @Nullable T trace(
-      dev.paddock.Cache<?, ?> engine, ValueLoader<T, E> loader) throws E {
-    return traceSupplier.get().traceLoad(engine.name(), loader::load);
+  public <T, E extends Exception> @Nullable T trace(Protector protector, ValueLoader<T, E> loader)
+      throws E {
+    return traceSupplier.get().traceLoad(protector.name(), loader::load);
   }
 
   @Override

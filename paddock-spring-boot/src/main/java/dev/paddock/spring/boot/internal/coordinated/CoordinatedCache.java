@@ -104,12 +104,12 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   }
 
   public boolean isTooDeepToProtect() {
-    return ActiveLoad.skipsProtection(adopted.engine());
+    return ActiveLoad.skipsProtection(adopted.protector());
   }
 
   /** Returns whether this is the L1 of a two-level cache. Writes to an L1 revoke no leases. */
   boolean isL1Cache() {
-    return sharedState.l1Detector().isL1Cache(adopted.engine().name(), cache);
+    return sharedState.l1Detector().isL1Cache(adopted.protector().name(), cache);
   }
 
   /** Returns whether a hit of {@code get(key, Callable)} is known to have no side effects. */
@@ -128,7 +128,7 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   }
 
   Cache.@Nullable ValueWrapper readWithoutEvent(Object key) {
-    sharedState.l1Detector().recordCacheClass(adopted.engine().name(), cache);
+    sharedState.l1Detector().recordCacheClass(adopted.protector().name(), cache);
     try {
       return CoordinatedCaches.<Cache.@Nullable ValueWrapper>callWithoutProxies(
           () -> cache.get(key));
@@ -155,9 +155,9 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   }
 
   public @Nullable ProtectedEntry newLoadLimitEntry() {
-    return adopted.engine().configuration().loadLimit() == null
+    return adopted.protector().configuration().loadLimit() == null
         ? null
-        : new UnsharedEntry(adopted.engine(), true);
+        : new UnsharedEntry(adopted.protector(), true);
   }
 
   /** Evicts a key without revoking its lease, which a newer load may hold by now. */
@@ -257,11 +257,12 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
   /** Equates instances with the same engine, so a transaction revokes a key's leases only once. */
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof CoordinatedCache same && adopted.engine().equals(same.adopted.engine());
+    return other instanceof CoordinatedCache same
+        && adopted.protector().equals(same.adopted.protector());
   }
 
   @Override
   public int hashCode() {
-    return adopted.engine().hashCode();
+    return adopted.protector().hashCode();
   }
 }

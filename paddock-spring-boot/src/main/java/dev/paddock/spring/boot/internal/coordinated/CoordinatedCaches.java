@@ -69,8 +69,7 @@ public final class CoordinatedCaches {
       L1CacheDetector l1Detector,
       Map<Object, CacheHealth> healthByEngine) {
     CacheHealth healthOf(AdoptedCache cache) {
-      return healthByEngine.computeIfAbsent(
-          cache.engine(), engine -> new CacheHealth(cache.name()));
+      return healthByEngine.computeIfAbsent(cache.protector(), _ -> new CacheHealth(cache.name()));
     }
   }
 

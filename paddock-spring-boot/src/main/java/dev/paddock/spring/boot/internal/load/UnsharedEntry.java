@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.load;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.adopt.miss.UnsharedKey;
@@ -20,22 +21,28 @@ import org.jspecify.annotations.Nullable;
  * within the load limit, and then runs Spring's put if {@link #storesResult} is true.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // The futures of a Grant never fail.
-public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult, Object id)
+public record UnsharedEntry(Protector protector, boolean storesResult, Object id)
     implements ProtectedEntry {
-  public UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult) {
-    this(engine, storesResult, new Object());
+  public UnsharedEntry(Protector protector, boolean storesResult) {
+    this(protector, storesResult, new Object());
+  }
+
+  public static <T extends @Nullable Object> T callWithinLoadLimit(
+      dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
+    return engine.configuration().loadLimit() == null
+        ? method.get()
+        : callWithPermit(Protector.of(engine), method);
   }
 
   @SuppressWarnings("NullAway") // The result is null only if the method returns null.
-  public static <T extends @Nullable Object> T callWithinLoadLimit(
-      dev.paddock.Cache<?, ?> engine, Supplier<T> method) {
+  public static <T extends @Nullable Object> T callWithPermit(
+      Protector protector, Supplier<T> method) {
     Supplier<Claimant> caller =
         () ->
             Claimant.UNKNOWN.withDbConnection(HeldDbConnections.anyOnThisThread()).withoutWaiting();
-    return engine.configuration().loadLimit() == null
-        ? method.get()
-        : new ClaimLoop<T>(new UnsharedKey<>(engine, method), caller, ActiveLoad.current(), null)
-            .get(load -> load.run(method::get));
+    UnsharedKey<T> key = new UnsharedKey<>(() -> protector, method);
+    return new ClaimLoop<>(key, caller, ActiveLoad.current(), null)
+        .get(load -> load.run(method::get));
   }
 
   /** Starts a method once it has a load permit. Cancelling the result stops waiting for one. */
@@ -43,7 +50,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
       dev.paddock.Cache<?, ?> engine, Supplier<CompletableFuture<@Nullable Object>> method) {
     CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     CompletableFuture<@Nullable Object> result =
-        new UnsharedEntry(engine, false)
+        new UnsharedEntry(Protector.of(engine), false)
             .getOrLoadAsync(
                 load -> load.run(method::get),
                 () -> Claimant.UNKNOWN,
@@ -62,7 +69,7 @@ public record UnsharedEntry(dev.paddock.Cache<?, ?> engine, boolean storesResult
   }
 
   public ClaimLoop<Object> newClaimLoop(Supplier<Claimant> caller, @Nullable ActiveLoad parent) {
-    return new ClaimLoop<>(new UnsharedKey<>(engine, id), caller, parent, null);
+    return new ClaimLoop<>(new UnsharedKey<>(this::protector, id), caller, parent, null);
   }
 
   @Override

@@ -9,6 +9,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import dev.paddock.CacheConfiguration;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.adopt.Claimant;
+import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
@@ -79,9 +80,15 @@ public final class OwnCacheEntry implements ProtectedEntry {
     return id;
   }
 
+  /** Casts only on demand, because an application's decorator of the cache has no protector. */
   @Override
-  public dev.paddock.Cache<?, ?> engine() {
-    return engine;
+  public Protector protector() {
+    return Protector.of(engine);
+  }
+
+  @Override
+  public String cacheName() {
+    return engine.name();
   }
 
   @Override
@@ -93,7 +100,7 @@ public final class OwnCacheEntry implements ProtectedEntry {
     Supplier<@Nullable Object> method =
         () -> {
           try {
-            return loader.load(ActiveLoad.forEngineLoad(engine, id, parent));
+            return loader.load(ActiveLoad.forEngineLoad(this::protector, id, parent));
           } catch (RuntimeException e) {
             own.set(e);
             throw e;
@@ -134,7 +141,8 @@ public final class OwnCacheEntry implements ProtectedEntry {
       CompletableFuture<?> left) {
     LoaderWrappers.SpringAsyncLoader method =
         new LoaderWrappers.SpringAsyncLoader(
-            () -> loader.apply(ActiveLoad.forEngineLoad(engine, id, parent)), caller.get());
+            () -> loader.apply(ActiveLoad.forEngineLoad(this::protector, id, parent)),
+            caller.get());
     CompletableFuture<@Nullable Object> read =
         ActiveLoad.callInScope(
             ActiveLoad.permitScopeOf(parent), () -> asyncGetOrLoad.apply(method));

@@ -7,7 +7,6 @@ package dev.paddock.spring.boot.internal.outbox;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.ChangeCheck;
@@ -169,6 +168,6 @@ record OutboxWriteHooks(OutboxRecorder outboxRecorder, DelayedPuts delayedPuts)
   }
 
   private static Executor executor(AdoptedPut put) {
-    return Protector.of(put.writes().cache().engine()).executor();
+    return put.writes().cache().protector().executor();
   }
 }

@@ -102,7 +102,7 @@ public record AdoptedWrites(WriterBinding writer, AdoptedCache cache) {
         new CallerThreadSender(writer, change.range().isPattern() ? SCAN_TIMEOUT : REVOKE_TIMEOUT);
     return cache
         .writeSequencer()
-        .run(change, caller, command, cache.engine().configuration().returnWhenQueued());
+        .run(change, caller, command, cache.protector().configuration().returnWhenQueued());
   }
 
   void startBackgroundWrite(Runnable write) {
