@@ -10,7 +10,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -32,8 +31,6 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
-import dev.paddock.internal.cache.Engine;
-import dev.paddock.internal.lease.LossInterrupter;
 import dev.paddock.spi.StoreFactory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -147,7 +144,8 @@ final class ArchitectureTest {
                     target -> is(target, Object.class, "wait", "notify", "notifyAll"))),
         "UsesMonitors"),
 
-    // BlockHound reports an event loop that parks on such a lock, but not one that enters a monitor.
+    // BlockHound reports an event loop that parks on such a lock, but not one that enters a
+    // monitor.
     NO_PLAIN_LOCK(
         noClasses()
             .should(
