@@ -64,7 +64,7 @@ final class ReadCoalescer<K, V> {
         if (top == CLOSED_SENTINEL) {
           return false;
         }
-        call.nextInBatch = castToCall(top);
+        call.link(castToCall(top));
         if (stackTop.compareAndSet(top, call)) {
           return true;
         }
@@ -76,8 +76,8 @@ final class ReadCoalescer<K, V> {
       Call<K, V> oldest = null;
       Call<K, V> next = stackTop.get() == null ? null : castToCall(stackTop.getAndSet(null));
       while (next != null) {
-        Call<K, V> before = next.nextInBatch;
-        next.nextInBatch = oldest;
+        Call<K, V> before = next.unlink();
+        next.link(oldest);
         oldest = next;
         next = before;
       }
@@ -167,8 +167,7 @@ final class ReadCoalescer<K, V> {
     while (next != null) {
       Call<K, V> call = next;
       // Unlink the call before it can join another list.
-      next = call.nextInBatch;
-      call.nextInBatch = null;
+      next = call.unlink();
       call.execute(() -> replyHandler.accept(call, reply, error));
     }
   }
@@ -178,8 +177,7 @@ final class ReadCoalescer<K, V> {
     Call<K, V> next = firstCall;
     while (next != null) {
       Call<K, V> call = next;
-      next = call.nextInBatch;
-      call.nextInBatch = null;
+      next = call.unlink();
       all.add(call);
     }
     return all;
@@ -193,11 +191,10 @@ final class ReadCoalescer<K, V> {
     Call<K, V> next = slot.takeAll();
     while (next != null) {
       Call<K, V> call = next;
-      next = call.nextInBatch;
+      next = call.unlink();
       if (call.loader == null) {
         slot.add(call);
       } else {
-        call.nextInBatch = null;
         calls.add(call);
       }
     }

@@ -34,6 +34,7 @@ final class OwnershipTest {
         LoadSupervisor.class,
         LoadCompletion.class,
         FlightLease.class,
+        Call.class,
         AttemptFlags.class,
         WaitHistory.class
       })
@@ -41,13 +42,6 @@ final class OwnershipTest {
     assertThat(CORE.get(type).getFields())
         .flatExtracting(OwnershipTest::writers)
         .containsOnly(CORE.get(type));
-  }
-
-  @Test
-  void fieldsOfTheCallClass_areEachWrittenByOneClass() {
-    assertThat(CORE.get(Call.class).getFields())
-        .isNotEmpty()
-        .allSatisfy(field -> assertThat(writers(field)).as(field.getName()).hasSize(1));
   }
 
   @Test

@@ -13,7 +13,6 @@ import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
-import dev.paddock.internal.load.FlightCallers;
 import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.waiting.WaitHistory;
 import dev.paddock.internal.loader.ConditionalPut;
@@ -23,6 +22,7 @@ import dev.paddock.internal.protocol.StoredEntry;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.spi.StoreKey;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Loaders, fallbacks and decoding run in the caller's <em>context</em>: its own thread if it
  * blocks, and otherwise the executor. A caller <em>leaves</em> when it stops waiting, for any
  * reason.
+ *
+ * <p>The read path and the flights pass a call to each other, so only one thread at a time writes
+ * its plain fields. The volatile ones also serve the caller, and a flight that the call has left.
  */
 public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
@@ -61,32 +64,20 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   private @Nullable StoredEntry staleFallback;
   private boolean refreshing;
 
-  // The history and the timers are created on demand, because a hit needs neither.
+  // These two are created on demand, because a hit needs neither.
   private @Nullable WaitHistory waitHistory;
-  private FlightCallers.@Nullable Timers timers;
-  private @Nullable Runnable keyWaitCleanup;
-  private List<Runnable> otherLimitCleanups = List.of();
+  private @Nullable WaitState waitState;
 
-  /** The next call that shares the same read of the store. Written by {@code ReadCoalescer}. */
-  public @Nullable Call<K, V> nextInBatch;
+  /** The next call that shares the same read of the store. A link here spares a hit a list node. */
+  private @Nullable Call<K, V> nextInBatch;
 
-  /** The key's near cache invalidation counter before the first read. Set by {@code ReadPath}. */
-  public long nearInvalidationCount;
+  private long nearInvalidationCount;
+  private volatile boolean missed;
+  private volatile boolean chosenToLoad;
+  private volatile boolean answeredByFormerFlight;
 
-  /** Whether the call has been counted as a miss. Written by {@code ReadPath}. */
-  public volatile boolean missed;
-
-  /** Whether the call has waited for a load or a permit. Written by {@link FlightCallers}. */
-  public volatile boolean waited;
-
-  /** Ends the wait of a caller that has left, from any thread. Set by {@link FlightCallers}. */
-  public volatile @Nullable Runnable onCallerLeft;
-
-  /** Whether the call's loader has been chosen to run. Written by {@code LoadAttempt}. */
-  public volatile boolean chosenToLoad;
-
-  /** Whether the call got its value from a flight that it had left because of a hedge. */
-  public volatile boolean answeredByFormerFlight;
+  /** Ends the call's latest wait; null if it has never waited. */
+  private volatile @Nullable Runnable waitEnder;
 
   public Call(
       K key,
@@ -110,23 +101,81 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
             : insideLoader ? LoadStack.borrowablePermits() : List.of();
   }
 
+  public void link(@Nullable Call<K, V> next) {
+    nextInBatch = next;
+  }
+
+  /** Takes the call out of its shared read's list, and returns the call that followed it. */
+  public @Nullable Call<K, V> unlink() {
+    Call<K, V> next = nextInBatch;
+    nextInBatch = null;
+    return next;
+  }
+
+  /** Records the key's near cache invalidation counter, before the first read of the store. */
+  public void beforeNearCacheRead(long invalidationCount) {
+    nearInvalidationCount = invalidationCount;
+  }
+
+  public long nearInvalidationCount() {
+    return nearInvalidationCount;
+  }
+
+  /** Reports the call's first miss, and ignores later ones. */
+  public void reportMiss(CacheEvents events) {
+    if (!missed) {
+      missed = true;
+      events.onMiss(storeKey);
+    }
+  }
+
+  public boolean hasMissed() {
+    return missed;
+  }
+
   /** Reports an avoided load if the call missed or waited. Returns false if it was a hit. */
   public boolean reportAvoidedLoad(CacheEvents events) {
-    // A ClaimCall counts as a miss, but emits no event here. Its caller may still reject the value,
-    // and therefore reports the avoided load itself.
-    boolean claims = this instanceof ClaimCall;
-    if (!claims && (missed || waited)) {
-      events.onLoadAvoided(storeKey, waited);
+    if (missed || hasWaited()) {
+      events.onLoadAvoided(storeKey, hasWaited());
+      return true;
     }
-    return claims || missed || waited;
+    return false;
+  }
+
+  /** Starts a wait for a load or a permit, which {@code ender} can end from any thread. */
+  public void startWait(Runnable ender) {
+    waitEnder = ender;
+    onWaitStarted();
+  }
+
+  public boolean hasWaited() {
+    return waitEnder != null;
   }
 
   /** Ends the call's wait in its current flight. Safe on any thread. */
-  public void endWait() {
-    Runnable end = onCallerLeft;
-    if (end != null) {
-      end.run();
+  void endWait() {
+    Runnable ender = waitEnder;
+    if (ender != null) {
+      ender.run();
     }
+  }
+
+  /** Ends the wait of a call that gets its value from a flight that it left because of a hedge. */
+  public void onAnsweredByFormerFlight() {
+    answeredByFormerFlight = true;
+    endWait();
+  }
+
+  public boolean isAnsweredByFormerFlight() {
+    return answeredByFormerFlight;
+  }
+
+  public void onChosenToLoad() {
+    chosenToLoad = true;
+  }
+
+  public boolean isChosenToLoad() {
+    return chosenToLoad;
   }
 
   public Claimant claimant() {
@@ -157,7 +206,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
    * has then just evicted the key, or is in a transaction that may write.
    */
   public boolean mayHaveUncommittedChange() {
-    return this instanceof ClaimCall ? claimant.mayWrite() : loadsAlone && !isConditionalPut();
+    return loadsAlone && !isConditionalPut();
   }
 
   /** Returns when the application's call began, including any earlier attempts. */
@@ -203,11 +252,14 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
     return waitHistory;
   }
 
-  public FlightCallers.Timers timers() {
-    if (timers == null) {
-      timers = new FlightCallers.Timers();
+  /** What flights know about a call's wait. The call only carries it from one to the next. */
+  public interface WaitState {}
+
+  public WaitState waitState(Supplier<WaitState> ifAbsent) {
+    if (waitState == null) {
+      waitState = ifAbsent.get();
     }
-    return timers;
+    return waitState;
   }
 
   /** A task that runs on the caller's behalf, such as a loader, a fallback or decoding. */
@@ -244,7 +296,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public abstract void onLoaderReturned();
 
   /** Called in the flight's serialized task when the caller starts to wait for a load or permit. */
-  public void onWaitStarted() {}
+  protected void onWaitStarted() {}
 
   /** Ends a {@link ClaimCall} without a value or a lease, passing on the store's reply, if any. */
   public void onNotGranted(@Nullable AcquireReply reply) {}
@@ -348,42 +400,5 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   @Override
   public List<Permit> enclosingLoadPermits() {
     return enclosingLoadPermits;
-  }
-
-  public void registerKeyWait(LoadLimiter limiter) {
-    if (keyWaitCleanup == null) {
-      keyWaitCleanup = limiter.registerWait(this, storeKey);
-    }
-  }
-
-  public void unregisterKeyWait() {
-    if (keyWaitCleanup != null) {
-      keyWaitCleanup.run();
-      keyWaitCleanup = null;
-    }
-  }
-
-  /**
-   * Registers a nested call's wait with each limiter whose permit an enclosing loader holds. Skips
-   * {@code ownLimiter}, the limiter of the call's own cache.
-   */
-  public void registerWaitWithOtherLimits(@Nullable LoadLimiter ownLimiter) {
-    if (!enclosingLoadPermits.isEmpty()) {
-      otherLimitCleanups =
-          enclosingLoadPermits.stream()
-              .map(permit -> permit.limiter)
-              .filter(limiter -> limiter != ownLimiter)
-              .distinct()
-              .map(limiter -> limiter.registerWait(this, null))
-              .toList();
-    }
-  }
-
-  public void unregisterWaits() {
-    unregisterKeyWait();
-    for (Runnable end : otherLimitCleanups) {
-      end.run();
-    }
-    otherLimitCleanups = List.of();
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Deliberate bugs in how read-write transactions load. */
 final class UpdateMutations {
-  private static final String CALL_FILE = ENGINE + "load/call/Call.java";
+  private static final String CLAIM_CALL_FILE = ENGINE + "load/call/ClaimCall.java";
   private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
   private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "adopt/miss/UncommittedLoad.java";
 
@@ -26,15 +26,15 @@ final class UpdateMutations {
         of(
             "transaction-waits",
             "a read-write transaction shares a load",
-            CALL_FILE,
-            "? claimant.mayWrite()",
-            "? false"),
+            CLAIM_CALL_FILE,
+            "claimant().mayWrite()",
+            "false"),
         of(
             "transactions-never-share",
             "a herd of read-only transactions loads a key once each",
-            CALL_FILE,
-            "? claimant.mayWrite()",
-            "? claimant.holdsDbConnection()"),
+            CLAIM_CALL_FILE,
+            "claimant().mayWrite()",
+            "claimant().holdsDbConnection()"),
         of(
             "own-load-is-shared",
             "waiters get the value of a read-write transaction",
