@@ -31,6 +31,7 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.spi.StoreFactory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -345,6 +346,37 @@ final class ArchitectureTest {
         .whereLayer("store")
         .mayOnlyBeAccessedByLayers("cache", "adopt", "load", "limit", "entry")
         .ensureAllClassesAreContainedInArchitectureIgnoring("dev.paddock", "dev.paddock.spi")
+        .check(MAIN);
+  }
+
+  @Test
+  void loadPackages_useOnlyTheLayersBelowThem() {
+    String load = "dev.paddock.internal.load";
+    layeredArchitecture()
+        .consideringOnlyDependenciesInLayers()
+        .layer("flights")
+        .definedBy(resideInAPackage(load).and(not(belongToAnyOf(CacheContext.class))))
+        .layer("bulk")
+        .definedBy(load + ".bulk")
+        .layer("fill")
+        .definedBy(load + ".fill")
+        .layer("waiting")
+        .definedBy(load + ".waiting")
+        .layer("call")
+        .definedBy(load + ".call")
+        .layer("context")
+        .definedBy(belongToAnyOf(CacheContext.class))
+        .whereLayer("flights")
+        .mayNotBeAccessedByAnyLayer()
+        .whereLayer("bulk")
+        .mayOnlyBeAccessedByLayers("flights")
+        .whereLayer("fill")
+        .mayOnlyBeAccessedByLayers("flights", "bulk")
+        .whereLayer("waiting")
+        .mayOnlyBeAccessedByLayers("flights", "bulk", "fill")
+        .whereLayer("context")
+        .mayNotAccessAnyLayer()
+        .ensureAllClassesAreContainedInArchitectureIgnoring(not(resideInAPackage(load + "..")))
         .check(MAIN);
   }
 

@@ -7,8 +7,11 @@ package dev.paddock.internal.cache;
 import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
+import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.load.bulk.BulkLoad;
 import dev.paddock.internal.load.call.Call;
 import dev.paddock.spi.StoreKey;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +23,7 @@ final class BulkKeyCall<K, V> extends Call<K, V> {
   private static final Object CALLER_LEFT = new Object();
 
   private final BulkRead<K, V> bulkRead;
+  private final List<Permit> callerPermits;
 
   /** A {@link Lookup}, a {@link Failed} or {@link #CALLER_LEFT}; null until the call ends. */
   private final AtomicReference<@Nullable Object> outcome = new AtomicReference<>();
@@ -30,11 +34,18 @@ final class BulkKeyCall<K, V> extends Call<K, V> {
       BulkRead<K, V> bulkRead,
       K key,
       StoreKey storeKey,
-      Loader<K, V> loader,
+      BulkLoad<K, V> loader,
       CallOptions<K, V> options,
       long startNanos) {
     super(key, storeKey, loader, options, startNanos, false);
     this.bulkRead = bulkRead;
+    this.callerPermits = loader.callerPermits;
+  }
+
+  /** Returns the permits of the read's caller, since a later chunk may start on another thread. */
+  @Override
+  public List<Permit> enclosingLoadPermits() {
+    return callerPermits;
   }
 
   @Override

@@ -15,7 +15,6 @@ import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.entry.KeySpace;
 import dev.paddock.internal.entry.LocalCaches;
 import dev.paddock.internal.limit.LoadLimiter;
-import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.PendingInvalidations;
@@ -96,14 +95,5 @@ public record CacheContext<K, V>(
   /** Returns whether loaders run on the executor, so that their callers can time out. */
   public boolean loadsOnExecutor() {
     return config.softLoadTimeout() != null || config.hardLoadTimeout() != null;
-  }
-
-  boolean loadsOnExecutor(Call<K, V> call) {
-    return loadsOnExecutor() && !call.needsCallerThread();
-  }
-
-  /** Returns whether a call waits for a refresh that it starts, instead of taking the old value. */
-  public boolean refreshesOnCaller(Call<K, V> call) {
-    return config.refreshOnCaller() || call.needsCallerThread();
   }
 }

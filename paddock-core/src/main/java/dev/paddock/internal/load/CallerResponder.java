@@ -10,7 +10,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Otherwise;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.load.call.Call;
-import dev.paddock.internal.load.call.FallbackHandler.Reason;
+import dev.paddock.internal.load.waiting.FallbackHandler.Reason;
 import dev.paddock.internal.load.waiting.UnstoredOutcome;
 import dev.paddock.internal.load.waiting.WaitPolicy.WaiterAction;
 import dev.paddock.internal.protocol.StoredEntry;

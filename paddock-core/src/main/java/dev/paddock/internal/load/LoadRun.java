@@ -15,8 +15,10 @@ import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.internal.entry.EntryCoder;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.Permit;
+import dev.paddock.internal.load.bulk.BatchMember;
 import dev.paddock.internal.load.bulk.BulkLoad;
-import dev.paddock.internal.load.call.ClaimCall;
+import dev.paddock.internal.load.bulk.GrantBatcher;
+import dev.paddock.internal.load.call.ClaimCall.GrantingLoader;
 import dev.paddock.internal.load.call.LoadStack;
 import dev.paddock.internal.load.fill.FillLease;
 import dev.paddock.internal.loader.ThreadBoundLoader;
@@ -31,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One invocation of a loader. It is the loader's {@link LoadContext}, and holds its result. */
-public final class LoadRun<K, V> implements LoadContext<K, V> {
+public final class LoadRun<K, V> implements BatchMember<K, V> {
 
   private final K key;
   private final StoreKey storeKey;
@@ -60,7 +62,7 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
   EntryCoder.@Nullable Payload encodedValue;
 
   /** The load's permits; null if the load skips the cache and uses {@link #callerPermits}. */
-  public @Nullable LoadPermits<K, V> permits;
+  @Nullable LoadPermits<K, V> permits;
 
   List<Permit> callerPermits = List.of();
 
@@ -101,6 +103,12 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
+  @Override
+  public @Nullable Permits permits() {
+    return permits;
+  }
+
+  @Override
   public List<Permit> borrowablePermits() {
     return permits == null ? callerPermits : permits.borrowablePermits();
   }
@@ -123,8 +131,13 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
             complete(null, FutureErrors.unwrapAll(error));
           }
         });
-      } else if (loader instanceof ClaimCall.GrantingLoader) {
-        loader.load(key, this);
+      } else if (loader instanceof GrantingLoader<K, V> granting) {
+        GrantBatcher<K, V> batcher = GrantBatcher.of(granting.claimant());
+        if (batcher == null) {
+          grantToCaller();
+        } else {
+          batcher.add(this);
+        }
       } else {
         complete(loader.load(key, this), null);
       }
@@ -138,12 +151,15 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
     }
   }
 
-  /** Hands the load of a claim to its caller, once the rest of its batch is ready too. */
+  @Override
   public void grantToCaller() {
-    ((ClaimCall.GrantingLoader<K, V>) loader).grant(this);
+    GrantingLoader<K, V> granting = (GrantingLoader<K, V>) loader;
+    if (!granting.answer().complete(new GrantedLoad<>(this, granting.observer()))) {
+      cancel();
+    }
   }
 
-  /** Ends the run without a result, so that another caller or a retry can load the key. */
+  @Override
   public void cancel() {
     cancelled = true;
     failure = new CancellationException("all callers left before the load started");
@@ -208,15 +224,15 @@ public final class LoadRun<K, V> implements LoadContext<K, V> {
 
   static boolean isPartOfBulkRead(@Nullable Loader<?, ?> loader) {
     return loader instanceof BulkLoad
-        || (loader instanceof ClaimCall.GrantingLoader<?, ?> granting
-            && granting.batcher() != null);
+        || (loader instanceof GrantingLoader<?, ?> granting && granting.claimant().batch() != null);
   }
 
   static boolean isAsynchronous(Loader<?, ?> loader) {
     return loader instanceof AsyncLoader
-        || (loader instanceof ClaimCall.GrantingLoader<?, ?> granting && !granting.blocking());
+        || (loader instanceof GrantingLoader<?, ?> granting && !granting.blocking());
   }
 
+  @Override
   public StoreKey storeKey() {
     return storeKey;
   }

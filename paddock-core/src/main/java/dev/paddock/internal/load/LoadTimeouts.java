@@ -5,7 +5,7 @@
 package dev.paddock.internal.load;
 
 import dev.paddock.internal.load.call.Call;
-import dev.paddock.internal.load.call.FallbackHandler;
+import dev.paddock.internal.load.waiting.FallbackHandler;
 import java.time.Duration;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

@@ -14,8 +14,8 @@
  *       beside an overdue one, and {@code LoadTimeouts} ends the wait for a slow one.
  * </ul>
  *
- * <p>The subpackages {@code call}, {@code waiting}, {@code fill} and {@code bulk} belong to the
- * same layer. They cannot see a flight's stages.
+ * <p>The subpackages are, from the top, {@code bulk}, {@code fill}, {@code waiting} and {@code
+ * call}. Each uses only those below it, and nothing of this package but {@code CacheContext}.
  *
  * <p>Refreshes and asynchronous loads queue for a thread before they request a lease. If they
  * queued with their leases, this process would have to renew thousands, and idle processes could

@@ -14,7 +14,7 @@ import com.tngtech.archunit.core.domain.JavaFieldAccess.AccessType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.paddock.internal.load.call.AttemptFlags;
 import dev.paddock.internal.load.call.Call;
-import dev.paddock.internal.load.waiting.WaitHistory;
+import dev.paddock.internal.load.call.WaitHistory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

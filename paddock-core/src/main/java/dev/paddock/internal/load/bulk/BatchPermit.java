@@ -11,7 +11,6 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
 import dev.paddock.internal.limit.Permit.Outcome;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.LoadRun;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 final class BatchPermit<K, V> {
   final Permit permit;
   private final SerialExecutor serial;
-  private final Set<LoadRun<K, V>> runs;
-  private Consumer<Set<LoadRun<K, V>>> onDone = remaining -> {};
+  private final Set<BatchMember<K, V>> runs;
+  private Consumer<Set<BatchMember<K, V>>> onDone = remaining -> {};
   private boolean done;
 
   private BatchPermit(
-      CacheContext<K, V> cache, List<LoadRun<K, V>> runs, List<Permit.KeyDemand> demands) {
+      CacheContext<K, V> cache, List<BatchMember<K, V>> runs, List<Permit.KeyDemand> demands) {
     this.runs = new LinkedHashSet<>(runs);
     this.serial = new SerialExecutor(LoadLimiter::logBug);
     this.permit =
@@ -39,11 +38,12 @@ final class BatchPermit<K, V> {
             outcome -> serial.execute(() -> onPermitOutcome(outcome)));
   }
 
-  static <K, V> @Nullable BatchPermit<K, V> of(CacheContext<K, V> cache, List<LoadRun<K, V>> runs) {
+  static <K, V> @Nullable BatchPermit<K, V> of(
+      CacheContext<K, V> cache, List<BatchMember<K, V>> runs) {
     List<Permit.KeyDemand> demands = new ArrayList<>();
-    for (LoadRun<K, V> run : runs) {
-      if (run.permits != null && run.permits.permitDemand != null) {
-        demands.add(run.permits.permitDemand);
+    for (BatchMember<K, V> run : runs) {
+      if (run.permits() != null && run.permits().demand() != null) {
+        demands.add(run.permits().demand());
       }
     }
     return demands.isEmpty() ? null : new BatchPermit<>(cache, runs, demands);
@@ -53,12 +53,12 @@ final class BatchPermit<K, V> {
    * Requests the permit. Once it is granted, or no load needs it any longer, calls {@code then}
    * with the loads that have not left the batch.
    */
-  void request(Consumer<Set<LoadRun<K, V>>> then) {
+  void request(Consumer<Set<BatchMember<K, V>>> then) {
     serial.execute(() -> {
       onDone = then;
-      for (LoadRun<K, V> run : runs) {
-        if (run.permits != null) {
-          run.permits.onBatchPermitRequested(() -> serial.execute(() -> removeLoad(run)));
+      for (BatchMember<K, V> run : runs) {
+        if (run.permits() != null) {
+          run.permits().onBatchPermitRequested(() -> serial.execute(() -> removeLoad(run)));
         }
       }
       permit.limiter.request(permit, false);
@@ -70,9 +70,9 @@ final class BatchPermit<K, V> {
       return;
     }
     done = outcome == Outcome.GRANTED;
-    for (LoadRun<K, V> run : runs) {
-      if (run.permits != null) {
-        run.permits.onBatchPermitOutcome(outcome);
+    for (BatchMember<K, V> run : runs) {
+      if (run.permits() != null) {
+        run.permits().onBatchPermitOutcome(outcome);
       }
     }
     if (done) {
@@ -80,12 +80,12 @@ final class BatchPermit<K, V> {
     }
   }
 
-  private void removeLoad(LoadRun<K, V> run) {
+  private void removeLoad(BatchMember<K, V> run) {
     if (done || !runs.remove(run)) {
       return;
     }
     run.cancel();
-    if (runs.stream().allMatch(other -> other.permits == null)) {
+    if (runs.stream().allMatch(other -> other.permits() == null)) {
       done = true;
       permit.release();
       onDone.accept(runs);

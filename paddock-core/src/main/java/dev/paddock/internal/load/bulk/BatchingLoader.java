@@ -11,7 +11,6 @@ import dev.paddock.LoadContext;
 import dev.paddock.Loader;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.LoadRun;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreKey;
@@ -71,8 +70,7 @@ public final class BatchingLoader<K, V> implements AsyncLoader<K, V> {
 
   @Override
   public CompletionStage<? extends @Nullable V> loadAsync(K key, LoadContext<K, V> context) {
-    // LoadRun is the engine's only LoadContext.
-    StoreKey storeKey = ((LoadRun<K, V>) context).storeKey();
+    StoreKey storeKey = ((BatchMember<K, V>) context).storeKey();
     Batch before = null;
     Batch batch;
     CompletionStage<? extends @Nullable V> value;

@@ -6,15 +6,16 @@ package dev.paddock.internal.load.bulk;
 
 import dev.paddock.AsyncBulkLoader;
 import dev.paddock.internal.adopt.ClaimBatch;
+import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.LoadRun;
 import dev.paddock.internal.load.call.ClaimCall;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A {@link BulkLoad} whose loader hands each batch to the caller as grants. Thread-safe. */
 public final class GrantBatcher<K, V> implements ClaimBatch {
@@ -24,7 +25,7 @@ public final class GrantBatcher<K, V> implements ClaimBatch {
   public GrantBatcher(CacheContext<K, V> cache, Consumer<Runnable> onGranted) {
     AsyncBulkLoader<K, V> granter =
         (keys, context) -> {
-          keys.forEach(key -> ((LoadRun<K, V>) context.of(key)).grantToCaller());
+          keys.forEach(key -> ((BatchMember<K, V>) context.of(key)).grantToCaller());
           CompletableFuture<Map<K, V>> loaded = new CompletableFuture<>();
           // The values do not pass through here, because the caller ends each grant itself.
           onGranted.accept(() -> loaded.complete(Collections.emptyMap()));
@@ -38,6 +39,12 @@ public final class GrantBatcher<K, V> implements ClaimBatch {
     this.bulkLoad = new BulkLoad<>(cache, granter, CallerContext.NONE, inline, () -> {}, () -> {});
   }
 
+  /** Returns null unless the caller's claim is part of a bulk read. */
+  @SuppressWarnings("unchecked") // The claim's own cache has created the batch.
+  public static <K, V> @Nullable GrantBatcher<K, V> of(Claimant claimant) {
+    return (GrantBatcher<K, V>) claimant.batch();
+  }
+
   /** Holds the grants back until this call can load, is answered, or starts to wait. */
   public void expect(ClaimCall<K, V> call) {
     bulkLoad.expectKeysOf(List.of(call));
@@ -47,7 +54,7 @@ public final class GrantBatcher<K, V> implements ClaimBatch {
   }
 
   /** Adds a load that could start now to the next group. */
-  public void add(LoadRun<K, V> run) {
+  public void add(BatchMember<K, V> run) {
     var _ = bulkLoad.loadAsync(run.key(), run);
   }
 

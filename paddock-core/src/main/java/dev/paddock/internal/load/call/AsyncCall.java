@@ -8,7 +8,9 @@ import dev.paddock.CallOptions;
 import dev.paddock.Loader;
 import dev.paddock.Lookup;
 import dev.paddock.PaddockClosedException;
+import dev.paddock.internal.limit.Permit;
 import dev.paddock.spi.StoreKey;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -33,10 +35,11 @@ public final class AsyncCall<K, V> extends Call<K, V> {
       Executor executor) {
     super(key, storeKey, loader, options, startNanos, refresh);
     // Let the future's callbacks borrow the enclosing loader's permits for their own cache calls.
+    List<Permit> permits = enclosingLoadPermits();
     this.executor =
-        enclosingLoadPermits.isEmpty()
+        permits.isEmpty()
             ? executor
-            : task -> executor.execute(() -> LoadStack.runWithPermits(enclosingLoadPermits, task));
+            : task -> executor.execute(() -> LoadStack.runWithPermits(permits, task));
   }
 
   @Override

@@ -13,8 +13,7 @@ import dev.paddock.internal.async.CallerContext;
 import dev.paddock.internal.entry.EntryPolicy;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.Permit;
-import dev.paddock.internal.load.bulk.BulkLoad;
-import dev.paddock.internal.load.waiting.WaitHistory;
+import dev.paddock.internal.load.CacheContext;
 import dev.paddock.internal.loader.ConditionalPut;
 import dev.paddock.internal.loader.ThreadBoundLoader;
 import dev.paddock.internal.protocol.AcquireReply;
@@ -51,7 +50,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   public final boolean insideLoader = LoadStack.isLoading();
 
-  public final List<Permit> enclosingLoadPermits;
+  private final List<Permit> enclosingLoadPermits;
 
   public final AttemptFlags attemptFlags;
 
@@ -95,10 +94,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
         loader instanceof Claimant.Provider source ? source.claimant() : Claimant.UNKNOWN;
     this.explicitRefresh = explicitRefresh;
     this.attemptFlags = new AttemptFlags(explicitRefresh);
-    this.enclosingLoadPermits =
-        loader instanceof BulkLoad<K, V> batch
-            ? batch.callerPermits
-            : insideLoader ? LoadStack.borrowablePermits() : List.of();
+    this.enclosingLoadPermits = insideLoader ? LoadStack.borrowablePermits() : List.of();
   }
 
   public void link(@Nullable Call<K, V> next) {
@@ -193,8 +189,17 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   }
 
   /** Returns whether the loader must not run on the executor, whatever the cache's options say. */
-  public boolean needsCallerThread() {
+  private boolean needsCallerThread() {
     return loader instanceof ThreadBoundLoader<K, V> bound && bound.needsCallerThread();
+  }
+
+  public boolean loadsOnExecutor(CacheContext<K, V> cache) {
+    return cache.loadsOnExecutor() && !needsCallerThread();
+  }
+
+  /** Returns whether the call waits for a refresh that it starts, and takes no old value. */
+  public boolean refreshesOnCaller(CacheContext<K, V> cache) {
+    return cache.config().refreshOnCaller() || needsCallerThread();
   }
 
   public void setLoadsAlone(boolean loadsAlone) {
@@ -302,7 +307,7 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
   public void onNotGranted(@Nullable AcquireReply reply) {}
 
   /** Passes another load's failure to a {@link ClaimCall}. Other calls return false. */
-  boolean tryPassFailure(Claim.Failure failure) {
+  public boolean tryPassFailure(Claim.Failure failure) {
     return false;
   }
 
@@ -313,8 +318,8 @@ public abstract class Call<K, V> implements LoadLimiter.Waiter {
 
   /**
    * Returns the loader for a background refresh of the key. In a bulk read, this method makes the
-   * background batch wait for the key. The flight must then either run the loader or {@linkplain
-   * BulkLoad#stopWaitingFor skip the key}.
+   * background batch wait for the key. The flight must then either run the loader or withdraw the
+   * key from the batch.
    */
   public @Nullable Loader<K, V> backgroundLoader() {
     return loader;

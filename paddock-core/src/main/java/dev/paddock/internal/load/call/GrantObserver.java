@@ -4,11 +4,10 @@
  */
 package dev.paddock.internal.load.call;
 
-import dev.paddock.internal.load.GrantedLoad;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Callbacks for a {@link GrantedLoad}. They run inside the engine, so they must not block. */
+/** Callbacks for a {@code GrantedLoad}. They run inside the engine, so they must not block. */
 public interface GrantObserver {
   GrantObserver NONE = (stored, timeToLive, loadNanos) -> {};
 

@@ -10,7 +10,6 @@ import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.limit.TimeoutTracker;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.FlightCallers;
 import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.load.waiting.FailureClassifier.Classification;
 import dev.paddock.internal.load.waiting.LoadStatus.Phase;
@@ -135,6 +134,12 @@ public final class WaitPolicy {
     return Math.min(NEVER_NANOS, TimeUnit.MILLISECONDS.toNanos(millis));
   }
 
+  /** The callers of one flight. */
+  public interface Waiters {
+    /** Returns whether at least this many callers are waiting, and meet the condition. */
+    boolean hasWaiters(int count, Predicate<Call<?, ?>> condition);
+  }
+
   /**
    * Returns whether a waiter starts the first hedge early. Under a time limit, the normal hedge
    * comes too late: all waiters of a stuck load would time out, and open their circuit breaker.
@@ -146,7 +151,7 @@ public final class WaitPolicy {
    * <p>Without a time limit, only a {@linkplain #isInGrowingCrowd growing crowd} hedges early.
    */
   public static boolean hedgesEarly(
-      Call<?, ?> waiter, LoadStatus load, long loadStartNanos, FlightCallers<?, ?> callers) {
+      Call<?, ?> waiter, LoadStatus load, long loadStartNanos, Waiters callers) {
     if (load.hedges() > 0) {
       return false;
     }
@@ -155,20 +160,19 @@ public final class WaitPolicy {
     }
     long dueNanos = loadStartNanos + TimeUnit.MILLISECONDS.toNanos(earlyHedgeDelayMillis(load));
     return waiter.firstStartNanos() - dueNanos >= 0
-        || callers.hasWaiters(MIN_WAITERS_FOR_EARLY_HEDGE);
+        || callers.hasWaiters(MIN_WAITERS_FOR_EARLY_HEDGE, _ -> true);
   }
 
   /**
    * Returns whether steady traffic is using up the threads behind a method's first load. Unlike
    * such traffic, a herd stops arriving, so it shares one load however large it is.
    */
-  private static boolean isInGrowingCrowd(
-      Call<?, ?> waiter, long loadStartNanos, FlightCallers<?, ?> callers) {
+  private static boolean isInGrowingCrowd(Call<?, ?> waiter, long loadStartNanos, Waiters callers) {
     Predicate<Call<?, ?>> cameAfterHerd =
         call -> call.firstStartNanos() - loadStartNanos >= HERD_ARRIVAL_NANOS;
     return waiter.blocksCallerThread()
         && cameAfterHerd.test(waiter)
-        && callers.hasWaiters(MIN_CROWD_SIZE)
+        && callers.hasWaiters(MIN_CROWD_SIZE, _ -> true)
         && callers.hasWaiters(MIN_CROWD_GROWTH, cameAfterHerd);
   }
 

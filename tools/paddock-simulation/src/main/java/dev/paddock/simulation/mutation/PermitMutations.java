@@ -109,7 +109,7 @@ final class PermitMutations {
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
-            ENGINE + "load/call/FallbackHandler.java",
+            ENGINE + "load/waiting/FallbackHandler.java",
             "timeout.withExceptionForOthers(refusal)",
             "new Claim.Failure(timeout.blank(), null, null)"),
         of(

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load.call;
+package dev.paddock.internal.load.waiting;
 
 import static java.util.Objects.requireNonNull;
 
@@ -18,7 +18,8 @@ import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.limit.Bulkhead;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.call.FallbackHandler.Reason;
+import dev.paddock.internal.load.call.Call;
+import dev.paddock.internal.load.waiting.FallbackHandler.Reason;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.Arrays;

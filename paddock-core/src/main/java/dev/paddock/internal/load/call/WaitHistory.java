@@ -2,13 +2,12 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load.waiting;
+package dev.paddock.internal.load.call;
 
-import dev.paddock.internal.load.call.Call;
 import dev.paddock.internal.protocol.StoredEntry;
 
 /**
- * The loads that a {@link Call} has waited for, from which the {@link WaitPolicy} decides whether
+ * The loads that a {@link Call} has waited for, from which the {@code WaitPolicy} decides whether
  * it waits again. Confined to the serialized tasks of the flight that the call is in.
  */
 public final class WaitHistory {

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.internal.load.call;
+package dev.paddock.internal.load.waiting;
 
 import static java.util.Objects.requireNonNull;
 
@@ -11,8 +11,8 @@ import dev.paddock.Otherwise;
 import dev.paddock.internal.adopt.Claim;
 import dev.paddock.internal.entry.LoadedValue;
 import dev.paddock.internal.load.CacheContext;
-import dev.paddock.internal.load.waiting.BlankFailure;
-import dev.paddock.internal.load.waiting.WaitPolicy;
+import dev.paddock.internal.load.call.Call;
+import dev.paddock.internal.load.call.ReadCallbacks;
 import dev.paddock.internal.protocol.StoredEntry;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -108,7 +108,7 @@ public final class FallbackHandler<K, V> {
   }
 
   /**
-   * Creates a call's exception on its caller's side. The callbacks are unused for a {@link
+   * Creates a call's exception on its caller's side. The callbacks are unused for a {@code
    * ClaimCall}, whose caller creates the exception and acts on it.
    */
   private void passFailure(
