@@ -35,27 +35,21 @@ public class OptionWording {
       Pattern.compile(
           String.join("|", PERMITS_TERM, Pattern.quote(FALLBACK_TERM), OUTBOX_TERM, CODEC_TERM)
               + "|(?<![\\w.\\[-])[a-z]+(?:[A-Z][a-z]+)+\\b");
-  private static final ThreadLocal<@Nullable OptionWording> CURRENT = new ThreadLocal<>();
+  private static final ScopedValue<OptionWording> CURRENT = ScopedValue.newInstance();
 
   protected OptionWording() {}
 
   /** Returns the wording set by an enclosing {@link #applyWhileBuilding}, or else the default. */
   public static OptionWording current() {
-    return Objects.requireNonNullElse(CURRENT.get(), PLAIN_JAVA);
+    return CURRENT.orElse(PLAIN_JAVA);
   }
 
   /**
-   * Runs a builder so that the object it creates uses this wording. A thread-local carries the
+   * Runs a builder so that the object it creates uses this wording. A scoped value carries the
    * wording, because builders have no public option for it.
    */
   public final <T> T applyWhileBuilding(Supplier<T> builder) {
-    OptionWording outer = CURRENT.get();
-    CURRENT.set(this);
-    try {
-      return builder.get();
-    } finally {
-      CURRENT.set(outer);
-    }
+    return ScopedValue.where(CURRENT, this).call(builder::get);
   }
 
   /**
