@@ -19,6 +19,7 @@ import dev.paddock.LeaseLock;
 import dev.paddock.Paddock;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.spring.boot.CacheAsideFactory;
+import dev.paddock.spring.boot.PaddockCacheManager;
 import dev.paddock.spring.boot.fixture.CacheKind;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -46,6 +47,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.NestedExceptionUtils;
@@ -359,16 +361,26 @@ final class MessagesIT {
     return app.context.getBean(StringRedisTemplate.class).hasKey(key);
   }
 
-  @Test
-  void redisCacheConfigurationBean_withoutEnableCaching_warnsToAddIt(CapturedOutput log) {
+  @ParameterizedTest
+  @CsvSource({"false, 0, false", "false, 10, false", "true, 0, false", "true, 10, true"})
+  void tenantPrefixBean_warnsOfAReplacedManager_onlyWithEnableCachingAndAnotherSetting(
+      boolean enablesCaching, int ttlMinutes, boolean warns, CapturedOutput log) {
+    RedisCacheConfiguration prefixed =
+        RedisCacheConfiguration.defaultCacheConfig().computePrefixWith(name -> "north:" + name);
     Contexts.runner(redis.port())
-        .withBean(RedisCacheConfiguration.class, RedisCacheConfiguration::defaultCacheConfig)
-        .run(context ->
-            assertThat(log)
-                .contains(
-                    "configures with a RedisCacheConfiguration bean.",
-                    "add @EnableCaching and set spring.cache.type=redis"));
+        .withUserConfiguration(enablesCaching ? Caching.class : Object.class)
+        .withBean(
+            RedisCacheConfiguration.class,
+            () -> ttlMinutes == 0 ? prefixed : prefixed.entryTtl(Duration.ofMinutes(ttlMinutes)))
+        .run(context -> {
+          assertThat(context).hasSingleBean(PaddockCacheManager.class);
+          assertThat(log.getAll().contains("configures with a RedisCacheConfiguration bean."))
+              .isEqualTo(warns);
+        });
   }
+
+  @EnableCaching
+  static class Caching {}
 
   @ParameterizedTest
   @CsvSource({

@@ -13,9 +13,7 @@ import org.springframework.core.env.Environment;
 public final class ReplacedManager {
   private ReplacedManager() {}
 
-  /** {@code enablesCaching} is true if caching is on only because Paddock's manager enabled it. */
-  public static void warnIfConfigured(
-      ListableBeanFactory beans, Environment environment, boolean enablesCaching) {
+  public static void warnIfConfigured(ListableBeanFactory beans, Environment environment) {
     List<String> sources = RedisCacheSettings.configurationSources(beans, environment);
     if (sources.isEmpty()) {
       return;
@@ -32,8 +30,7 @@ public final class ReplacedManager {
                 + " COMMITTED, and puts and evictions wait for the commit."
                 + "\n  By default, a value without a TTL expires after 5 minutes, and a null after"
                 + " at most 30 seconds."
-                + "\nTo keep Spring's manager, which Paddock then protects, "
-                + (enablesCaching ? "add @EnableCaching and " : "")
-                + "set spring.cache.type=redis");
+                + "\nTo keep Spring's manager, which Paddock then protects, set"
+                + " spring.cache.type=redis");
   }
 }
