@@ -4,7 +4,8 @@
  */
 /**
  * What the operator's commands, the demo and the soak test have in common: {@code Durations} and
- * {@code Numbers} parse options, {@code Quoting} escapes output, and {@code Logging} sets up a JVM.
+ * {@code Numbers} parse options, {@code Quoting} escapes output, {@code RedisClients} connects with
+ * the user's {@code Certificates}, and {@code Logging} sets up a JVM.
  */
 @NullMarked
 package dev.paddock.cli.common;

@@ -46,7 +46,7 @@ final class CacheOptionsMixin {
       inspector.warnOfReplica(terminal);
       return work.run(inspector, terminal);
     } catch (PaddockException e) {
-      terminal.printError(AddressOptions.withPasswordAdvice(e.getMessage()));
+      terminal.printError(AddressOptions.withLoginAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     } catch (RedisException e) {
       terminal.printError(address + ": " + e.getMessage());

@@ -179,7 +179,7 @@ final class Discovery {
         }
       } catch (PaddockException e) {
         String why = String.valueOf(e.getMessage());
-        String advice = AddressOptions.passwordAdvice(why);
+        String advice = AddressOptions.loginAdvice(why);
         checks.fault(
             "sentinel",
             address,
@@ -368,9 +368,8 @@ final class Discovery {
       return one;
     } catch (PaddockException e) {
       String why = String.valueOf(e.getMessage());
-      String password = AddressOptions.passwordAdvice(why);
-      checks.add(
-          role.unreachableFinding(address, why, password.isEmpty() ? advice(role) : password));
+      String login = AddressOptions.loginAdvice(why);
+      checks.add(role.unreachableFinding(address, why, login.isEmpty() ? advice(role) : login));
       return null;
     } catch (RedisException e) {
       checks.add(

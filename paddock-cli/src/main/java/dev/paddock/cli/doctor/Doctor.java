@@ -81,7 +81,7 @@ final class Doctor {
   /** Discovers the servers and, unless only the ACL is wanted, checks them. */
   static Result run(Settings settings, Terminal terminal, boolean aclOnly)
       throws InterruptedException {
-    try (LettuceServers servers = LettuceServers.create(settings.timeout())) {
+    try (LettuceServers servers = settings.address().newServers(settings.timeout())) {
       Doctor doctor = new Doctor(settings, terminal, servers);
       if (!aclOnly || !settings.usesLeases()) {
         doctor.scanPrimaries();

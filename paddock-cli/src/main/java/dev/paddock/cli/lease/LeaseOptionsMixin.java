@@ -64,7 +64,7 @@ final class LeaseOptionsMixin {
       throw usageError(String.valueOf(e.getMessage()));
     } catch (PaddockException e) {
       Terminal.of(requireNonNull(spec).commandLine())
-          .printError(AddressOptions.withPasswordAdvice(e.getMessage()));
+          .printError(AddressOptions.withLoginAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     }
     return run(group, work);
@@ -80,7 +80,7 @@ final class LeaseOptionsMixin {
       inspector.warnOfReplica(terminal);
       return work.run(inspector, terminal);
     } catch (PaddockException e) {
-      terminal.printError(AddressOptions.withPasswordAdvice(e.getMessage()));
+      terminal.printError(AddressOptions.withLoginAdvice(e.getMessage()));
       return ExitCodes.UNREACHABLE;
     } catch (RedisException e) {
       terminal.printError(address + ": " + e.getMessage());

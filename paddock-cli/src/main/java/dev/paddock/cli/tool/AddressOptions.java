@@ -4,8 +4,11 @@
  */
 package dev.paddock.cli.tool;
 
+import dev.paddock.cli.common.Certificates;
 import dev.paddock.cli.common.Durations;
+import io.lettuce.core.RedisURI;
 import java.io.Console;
+import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +35,8 @@ public final class AddressOptions {
       TIME needs a unit, as in 500ms, 1.5s, 5min, 1h30m, 7d or PT1M.
       Other users of this machine can see your arguments, so keep passwords out of URIs. All nodes,
       except Sentinels, get the same password. The Redis user needs the ACL rules for "tools".
-      For a private certificate authority, set JDK_JAVA_OPTIONS=-Djavax.net.ssl.trustStore=FILE.
+      Without --cert and --cacert, TLS uses the JVM's key store and trust store, as in
+      JDK_JAVA_OPTIONS='-Djavax.net.ssl.keyStore=FILE -Djavax.net.ssl.keyStorePassword=...'.
       NO_COLOR turns colors off, and CLICOLOR_FORCE=1 turns them on.\
       """;
 
@@ -73,6 +77,18 @@ public final class AddressOptions {
               + PASSWORD_VARIABLE
               + " (a password in the URI takes precedence)")
   private boolean askPassword;
+
+  @Option(names = "--cert", paramLabel = "FILE", description = "client certificate for TLS, in PEM")
+  private @Nullable File cert;
+
+  @Option(names = "--key", paramLabel = "FILE", description = "private key of --cert, in PEM")
+  private @Nullable File key;
+
+  @Option(
+      names = "--cacert",
+      paramLabel = "FILE",
+      description = "certificate authority that has signed the server's certificate, in PEM")
+  private @Nullable File cacert;
 
   @Option(
       names = "--timeout",
@@ -118,33 +134,45 @@ public final class AddressOptions {
    * @throws ParameterException if the options are invalid; the message contains no password
    */
   public Address address() {
+    Address address = parseMainAddress();
+    if ((cert != null || cacert != null)
+        && address.redisUris().stream().noneMatch(RedisURI::isSsl)) {
+      throw usageError("--cert and --cacert need a URI with TLS, such as rediss://host:6379");
+    }
+    return address;
+  }
+
+  private Address parseMainAddress() {
     if (redis != null && !redlock.isEmpty()) {
       throw usageError("--redis and --redlock are mutually exclusive");
     }
     try {
       if (!redlock.isEmpty()) {
-        return Address.redlock(redlock, user, password());
+        return Address.redlock(redlock, user, password(), certificates());
       }
       if (uri().isEmpty()) {
         throw usageError("no server given: pass --redis URI or set " + URI_VARIABLE);
       }
-      return Address.of(uri(), user, password());
+      return Address.of(uri(), user, password(), certificates());
     } catch (IllegalArgumentException e) {
       throw usageError(
-          (redlock.isEmpty() ? "--redis: " : "--redlock: ") + withPasswordAdvice(e.getMessage()));
+          (redlock.isEmpty() ? "--redis: " : "--redlock: ") + withLoginAdvice(e.getMessage()));
     }
   }
 
-  public static String withPasswordAdvice(@Nullable String message) {
+  public static String withLoginAdvice(@Nullable String message) {
     String text = String.valueOf(message);
-    String advice = passwordAdvice(text);
+    String advice = loginAdvice(text);
     return advice.isEmpty() ? text : text + "; " + advice;
   }
 
   /** Returns advice on passing credentials, or "" if the error is about something else. */
-  public static String passwordAdvice(String message) {
+  public static String loginAdvice(String message) {
     if (message.contains("authentication with a Sentinel failed")) {
       return "this tool cannot log in to Sentinels: pass the primary's address to --redis";
+    }
+    if (message.contains("client certificate")) {
+      return "pass the certificate with --cert and --key, or in the JVM's key store";
     }
     return message.contains("the user or the password")
             || message.contains("wants a password")
@@ -160,10 +188,14 @@ public final class AddressOptions {
    */
   public Address parseAddress(String option, String uri) {
     try {
-      return Address.of(uri, user, password());
+      return Address.of(uri, user, password(), certificates());
     } catch (IllegalArgumentException e) {
-      throw usageError(option + ": " + withPasswordAdvice(e.getMessage()));
+      throw usageError(option + ": " + withLoginAdvice(e.getMessage()));
     }
+  }
+
+  private Certificates certificates() {
+    return new Certificates(cert, key, cacert);
   }
 
   private @Nullable String promptedPassword;

@@ -30,7 +30,7 @@ public final class MasterConnections implements AutoCloseable {
 
   public MasterConnections(Address address, Duration timeout) {
     this.address = address;
-    this.servers = LettuceServers.create(timeout);
+    this.servers = address.newServers(timeout);
   }
 
   /** Returns the connection to a server, opening it if necessary. */

@@ -118,6 +118,10 @@ final class DemoTopologiesIT {
                   "-Djavax.net.ssl.trustStore="
                       + certificate.store()
                       + " -Djavax.net.ssl.trustStorePassword="
+                      + SelfSignedCertificate.STORE_PASSWORD
+                      + " -Djavax.net.ssl.keyStore="
+                      + certificate.store()
+                      + " -Djavax.net.ssl.keyStorePassword="
                       + SelfSignedCertificate.STORE_PASSWORD);
       List<String> names = ofPaddock(Experiments.supportedOn(null));
       DemoJar.Run run =
@@ -137,7 +141,7 @@ final class DemoTopologiesIT {
     }
   }
 
-  /** A server that requires TLS and a password. {@code port} is its TLS port. */
+  /** A server that requires a client certificate and a password. {@code port} is its TLS port. */
   private record TlsServer(RedisServerProcess process, int port) implements AutoCloseable {
     static TlsServer start(SelfSignedCertificate certificate) throws IOException {
       Path program;
@@ -157,8 +161,8 @@ final class DemoTopologiesIT {
                 certificate.certificate().toString(),
                 "--tls-key-file",
                 certificate.key().toString(),
-                "--tls-auth-clients",
-                "no");
+                "--tls-ca-cert-file",
+                certificate.certificate().toString());
         process.console().text("CONFIG", "SET", "requirepass", "geheim");
         return new TlsServer(process, port);
       } catch (IllegalStateException e) {

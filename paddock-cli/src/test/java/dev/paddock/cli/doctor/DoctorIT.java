@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 final class DoctorIT {
   private static final Duration LIMIT = Duration.ofSeconds(60);
-  private static final String[] WELL = {
+  static final String[] WELL = {
     "--appendonly", "yes", "--maxmemory", "100mb", "--maxmemory-policy", "noeviction"
   };
 
@@ -360,7 +360,7 @@ final class DoctorIT {
     }
   }
 
-  private static RedisServerProcess startWithTls(List<String> settings) {
+  static RedisServerProcess startWithTls(List<String> settings) {
     Path program;
     try {
       program = RedisServerProcess.installed();

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.paddock.cli.PaddockCommand;
 import dev.paddock.cli.cache.CacheCommand;
+import dev.paddock.cli.common.Certificates;
 import dev.paddock.cli.common.Durations;
 import dev.paddock.cli.doctor.DoctorCommand;
 import dev.paddock.cli.lease.LeaseCommand;
@@ -85,7 +86,8 @@ final class ToolOptionsTest {
     Map<String, String> environment = Map.of(AddressOptions.PASSWORD_VARIABLE, "geheim");
     String[] args = user == null ? new String[0] : new String[] {"--user", user};
     AddressOptions options = parsed(environment, args);
-    RedisCredentials expected = credentials(Address.of(whole, null, null).redisUris().get(0));
+    RedisCredentials expected =
+        credentials(Address.of(whole, null, null, Certificates.OF_JVM).redisUris().get(0));
     RedisCredentials found = credentials(options.parseAddress("--redis", uri).redisUris().get(0));
     assertThat(found.getUsername()).isEqualTo("shop").isEqualTo(expected.getUsername());
     assertThat(found.getPassword()).containsExactly(expected.getPassword());
@@ -177,6 +179,10 @@ final class ToolOptionsTest {
         "doctor --redis=redis://h --timeout=1|200ms, 1.5s",
         "doctor --redis=redis://h --timeout=6m|from 10ms to 5m",
         "doctor --redis=redis://h --ask-password|needs a terminal",
+        "doctor --redis=rediss://127.0.0.1:1 --cert=pom.xml|both --cert and --key",
+        "doctor --redis=rediss://127.0.0.1:1 --cert=missing --key=missing|--cert must name",
+        "doctor --redis=rediss://127.0.0.1:1 --cacert=pom.xml|--cacert must name",
+        "doctor --redis=redis://127.0.0.1:1 --cacert=pom.xml|need a URI with TLS",
         "lease|show, watch, list, release, jobs, status or bootstrap",
         "lease jobs --redis=etcd://u:geheim@127.0.0.1:1|no record of jobs on etcd",
         "lease jobs --redis=zookeeper://127.0.0.1:1|no record of jobs on etcd, ZooKeeper",

@@ -7,11 +7,10 @@ package dev.paddock.redis.lettuce;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.redis.internal.RedisUriText;
-import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.lettuce.internal.client.ClientTemplate;
 import dev.paddock.redis.lettuce.internal.client.ClusterStoreFactory;
 import dev.paddock.redis.lettuce.internal.client.LettuceStoreFactory;
 import dev.paddock.redis.lettuce.internal.client.RedisUris;
-import dev.paddock.redis.lettuce.internal.client.RedlockNodes;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import io.lettuce.core.ClientOptions;
@@ -278,7 +277,7 @@ public final class LettuceRedis {
    *     message never contains credentials
    */
   public static LettuceRedlock redlock(String uri) {
-    return redlockOf(RedisUris.parseRedlock(uri));
+    return redlock(RedisUris.parseRedlock(uri));
   }
 
   /**
@@ -290,7 +289,7 @@ public final class LettuceRedis {
    *     never contains credentials
    */
   public static LettuceRedlock redlock(Collection<String> uris) {
-    return redlockOf(uris.stream().map(RedisUris::parse).toList());
+    return redlock(uris.stream().map(RedisUris::parse).toList());
   }
 
   /**
@@ -301,10 +300,6 @@ public final class LettuceRedis {
    * @throws IllegalArgumentException if a URI names no host, or there are fewer than 3
    */
   public static LettuceRedlock redlock(List<RedisURI> uris) {
-    return redlockOf(uris.stream().map(RedisUris::validatedCopy).toList());
-  }
-
-  private static LettuceRedlock redlockOf(List<RedisURI> uris) {
-    return new LettuceRedlock(RedlockNodes.check(uris), RedlockLeaseStore.LEASE_TIME_MAX_DEFAULT);
+    return new LettuceClients(ClientTemplate.DEFAULT).redlock(uris);
   }
 }

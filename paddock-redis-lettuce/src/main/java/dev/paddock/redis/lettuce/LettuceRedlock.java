@@ -9,6 +9,7 @@ import static java.util.Objects.requireNonNull;
 import dev.paddock.LeaseLock;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.internal.store.RedlockLeaseStore;
+import dev.paddock.redis.lettuce.internal.client.ClientTemplate;
 import dev.paddock.redis.lettuce.internal.client.RedlockNodes;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
@@ -46,11 +47,13 @@ import java.util.stream.Collectors;
  * @since 0.1.0
  */
 public final class LettuceRedlock implements LeaseStoreFactory {
+  private final ClientTemplate template;
   private final List<RedisURI> uris;
   private final Duration longestLease;
 
   /** Creates a factory. The caller must pass copies of the URIs, because RedisURI is mutable. */
-  LettuceRedlock(List<RedisURI> uris, Duration longestLease) {
+  LettuceRedlock(ClientTemplate template, List<RedisURI> uris, Duration longestLease) {
+    this.template = template;
     this.uris = uris;
     this.longestLease = longestLease;
   }
@@ -64,7 +67,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
    * @return a copy
    */
   public LettuceRedlock longestLease(Duration duration) {
-    return new LettuceRedlock(uris, requireNonNull(duration, "duration"));
+    return new LettuceRedlock(template, uris, requireNonNull(duration, "duration"));
   }
 
   /**
@@ -84,7 +87,7 @@ public final class LettuceRedlock implements LeaseStoreFactory {
     LeaseStoreFactory bootstrapping =
         (environment, options) -> {
           RedlockLeaseStore.bootstrap(
-              RedlockNodes.connect(uris, environment, options),
+              RedlockNodes.connect(template, uris, environment, options),
               longestLease,
               occasion,
               environment,
@@ -98,7 +101,10 @@ public final class LettuceRedlock implements LeaseStoreFactory {
   @Override
   public LeaseStore open(Environment environment, StoreOptions options) {
     return RedlockLeaseStore.open(
-        RedlockNodes.connect(uris, environment, options), longestLease, environment, options);
+        RedlockNodes.connect(template, uris, environment, options),
+        longestLease,
+        environment,
+        options);
   }
 
   @Override

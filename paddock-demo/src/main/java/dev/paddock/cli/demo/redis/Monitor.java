@@ -6,6 +6,8 @@ package dev.paddock.cli.demo.redis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.paddock.cli.common.Certificates;
+import dev.paddock.cli.common.RedisClients;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -23,6 +25,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -47,8 +50,9 @@ final class Monitor implements AutoCloseable {
     client =
         RedisClient.create(
             shared.resources, RedisURI.builder(uri).withTimeout(CONNECT_TIMEOUT).build());
+    ClientOptions options = RedisClients.of(List.of(uri), Certificates.OF_JVM).options();
     // Disable reconnects: a new connection would not run MONITOR, and would silently miss commands.
-    client.setOptions(ClientOptions.builder().autoReconnect(false).build());
+    client.setOptions(options.mutate().autoReconnect(false).build());
     try {
       markerConnection = client.connect().sync();
       monitorConnection = shared.connect(client, handler);

@@ -6,6 +6,8 @@ package dev.paddock.cli.demo.redis;
 
 import dev.paddock.Paddock;
 import dev.paddock.StoreException;
+import dev.paddock.cli.common.Certificates;
+import dev.paddock.cli.common.RedisClients;
 import dev.paddock.cli.demo.setup.DemoException;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.redis.lettuce.internal.client.LettuceServers;
@@ -21,11 +23,20 @@ public final class RedisAddress {
   /**
    * Converts a Paddock URI to Lettuce URIs: one per cluster seed node, or else a single one.
    *
-   * @throws IllegalArgumentException if the URI is malformed; the message does not include it
+   * @throws IllegalArgumentException as {@link #clients}
    */
   public static List<RedisURI> parse(String uri) {
+    return clients(uri).uris();
+  }
+
+  /**
+   * Parses a Paddock URI, and reads the JVM's key store if the URI uses TLS.
+   *
+   * @throws IllegalArgumentException if either is unusable; the message does not include the URI
+   */
+  public static RedisClients clients(String uri) {
     LettuceRedis.connect(uri);
-    return LettuceServers.named(uri);
+    return RedisClients.of(LettuceServers.named(uri), Certificates.OF_JVM);
   }
 
   /** Returns whether the URI lists Sentinels or several cluster nodes. */
@@ -36,7 +47,7 @@ public final class RedisAddress {
 
   /** Throws a {@link StoreException} with advice if Paddock cannot connect to the URI. */
   public static void checkConnection(String uri) {
-    Paddock.connect(uri).close();
+    Paddock.newBuilder().store(clients(uri).cacheStore()).build().close();
   }
 
   /** Waits until a server that the demo started accepts connections. */

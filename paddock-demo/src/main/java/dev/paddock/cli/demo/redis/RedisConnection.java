@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.demo.redis;
 
+import dev.paddock.cli.common.RedisClients;
 import dev.paddock.redis.internal.InfoReply;
 import io.lettuce.core.AbstractRedisClient;
 import io.lettuce.core.ClientOptions;
@@ -65,13 +66,15 @@ public final class RedisConnection implements AutoCloseable {
   }
 
   public static RedisConnection connect(String text) {
-    List<RedisURI> uris = RedisAddress.parse(text);
+    RedisClients clients = RedisAddress.clients(text);
+    List<RedisURI> uris = clients.uris();
+    ClientOptions options = clients.options().mutate().socketOptions(SOCKET_OPTIONS).build();
     if (uris.size() > 1) {
-      return connectToCluster(uris);
+      return connectToCluster(uris, options);
     }
     RedisURI uri = uris.get(0);
     RedisClient client = RedisClient.create(uri);
-    client.setOptions(ClientOptions.builder().socketOptions(SOCKET_OPTIONS).build());
+    client.setOptions(options);
     try {
       StatefulRedisConnection<String, String> connection = client.connect();
       if (!uri.getSentinels().isEmpty()) {
@@ -85,15 +88,14 @@ public final class RedisConnection implements AutoCloseable {
       throw e;
     }
     shutDown(client);
-    return connectToCluster(uris);
+    return connectToCluster(uris, options);
   }
 
-  private static RedisConnection connectToCluster(List<RedisURI> nodes) {
+  private static RedisConnection connectToCluster(List<RedisURI> nodes, ClientOptions options) {
     RedisClusterClient client = RedisClusterClient.create(nodes);
     try {
       client.setOptions(
-          ClusterClientOptions.builder()
-              .socketOptions(SOCKET_OPTIONS)
+          ClusterClientOptions.builder(options)
               .topologyRefreshOptions(
                   ClusterTopologyRefreshOptions.builder()
                       .enablePeriodicRefresh(TOPOLOGY_REFRESH_PERIOD)

@@ -10,6 +10,7 @@ import dev.paddock.StoreException;
 import dev.paddock.cli.common.Logging;
 import dev.paddock.cli.demo.protocol.Instruction;
 import dev.paddock.cli.demo.protocol.WorkerMessage;
+import dev.paddock.cli.demo.redis.RedisAddress;
 import dev.paddock.cli.demo.redis.RedisConnection;
 import dev.paddock.cli.demo.setup.CacheSpec;
 import dev.paddock.cli.demo.setup.Strategy;
@@ -82,7 +83,7 @@ public final class WorkerCommand implements Callable<Integer> {
     try (RedisConnection redis = RedisConnection.connect(init.redisUri());
         Paddock paddock =
             Paddock.newBuilder()
-                .store(init.redisUri())
+                .store(RedisAddress.clients(init.redisUri()).cacheStore())
                 .connectTimeout(CONNECT_TIMEOUT)
                 .listener(event -> onEvent(output, event, init.watched()))
                 .build()) {

@@ -47,7 +47,7 @@ public final class LettuceServers implements AutoCloseable {
   private final ThreadEndGuard guard = new ThreadEndGuard(new NettyCustomizer() {});
   private final RedisClient client;
 
-  private LettuceServers(Duration timeout) {
+  private LettuceServers(Duration timeout, ClientOptions options) {
     this.timeout = timeout;
     ClientResources resources =
         ClientResources.builder()
@@ -57,7 +57,8 @@ public final class LettuceServers implements AutoCloseable {
             .build();
     this.client = RedisClient.create(resources);
     client.setOptions(
-        ClientOptions.builder()
+        options
+            .mutate()
             .autoReconnect(false)
             .socketOptions(SocketOptions.builder().connectTimeout(timeout).build())
             .timeoutOptions(TimeoutOptions.enabled(timeout))
@@ -66,7 +67,12 @@ public final class LettuceServers implements AutoCloseable {
 
   /** Creates a client without connecting. The timeout applies to connects and to commands. */
   public static LettuceServers create(Duration timeout) {
-    return new LettuceServers(requireNonNull(timeout, "timeout"));
+    return create(timeout, ClientOptions.create());
+  }
+
+  /** Like {@link #create(Duration)}, with further options, such as the certificates for TLS. */
+  public static LettuceServers create(Duration timeout, ClientOptions options) {
+    return new LettuceServers(requireNonNull(timeout, "timeout"), options);
   }
 
   /**

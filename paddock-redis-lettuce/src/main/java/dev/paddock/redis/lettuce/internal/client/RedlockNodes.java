@@ -9,6 +9,7 @@ import dev.paddock.redis.internal.store.RedlockNode;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStoreFactory;
 import dev.paddock.spi.StoreOptions;
+import io.lettuce.core.ClientOptions;
 import io.lettuce.core.ReadFrom;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -37,19 +38,20 @@ public final class RedlockNodes {
   }
 
   /** Returns a factory for diagnostics, whose stores open even if no majority can grant leases. */
-  public static LeaseStoreFactory toInspect(List<RedisURI> uris, Duration longestLease) {
+  public static LeaseStoreFactory toInspect(
+      ClientOptions clientOptions, List<RedisURI> uris, Duration longestLease) {
     check(uris);
+    ClientTemplate template = new ClientTemplate(null, clientOptions);
     return (environment, options) ->
         RedlockLeaseStore.openToInspect(
-            connect(uris, environment, options), longestLease, environment, options);
+            connect(template, uris, environment, options), longestLease, environment, options);
   }
 
   /** Starts connecting to all servers. Their shared client closes with the last transport. */
   public static List<RedlockNode> connect(
-      List<RedisURI> uris, Environment environment, StoreOptions options) {
+      ClientTemplate template, List<RedisURI> uris, Environment environment, StoreOptions options) {
     OwnedClient owned =
-        new OwnedClient(
-            ClientTemplate.DEFAULT.forLocks(), environment, options.connectTimeout(), options);
+        new OwnedClient(template.forLocks(), environment, options.connectTimeout(), options);
     RedisClient client = owned.standaloneClient();
     AtomicInteger open = new AtomicInteger(uris.size());
     Runnable onClosed =
