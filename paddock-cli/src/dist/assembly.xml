@@ -15,6 +15,11 @@
       <outputDirectory>lib</outputDirectory>
     </file>
     <file>
+      <source>src/dist/store-passwords.sh</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -53,6 +54,9 @@ final class LauncherTest {
       Files.createDirectories(home.resolve(module));
       Files.copy(Path.of("..", module, "help.txt"), home.resolve(module).resolve("help.txt"));
     }
+    String passwords = "paddock-cli/src/dist/store-passwords.sh";
+    Files.createDirectories(home.resolve(passwords).getParent());
+    Files.copy(Path.of("..", passwords), home.resolve(passwords));
     Files.createDirectories(home.resolve("paddock-cli/target"));
     Files.createFile(home.resolve("paddock-cli/target/paddock.jar"));
     Files.createDirectories(home.resolve("jdk/bin"));
@@ -217,6 +221,25 @@ final class LauncherTest {
     assertThat(run(2, Map.of(), "--redis=redis://:hunter2@h", "doctor"))
         .contains("the command comes first")
         .doesNotContain("hunter2");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"JDK_JAVA_OPTIONS, doctor", "JAVA_TOOL_OPTIONS, demo", "_JAVA_OPTIONS, lease"})
+  void storePasswords_reachJava_butNotInTheOptionsThatItPrints(String variable, String command)
+      throws Exception {
+    String note = "#!/bin/sh\necho \"Picked up " + variable + ": $" + variable + "\" >&2\n";
+    String save = "echo \"$PADDOCK_KEY_STORE_PASSWORD|$PADDOCK_TRUST_STORE_PASSWORD\" > '%s'\n";
+    program("java", note + save.formatted(home.resolve("passwords")) + JAVA);
+    program("mvn", note + ": > paddock-cli/target/paddock.jar\n");
+    Files.delete(home.resolve("paddock-cli/target/paddock.jar"));
+    String options =
+        "-Da='b c' -Djavax.net.ssl.keyStorePassword=\"hush it's #1=*\"\n"
+            + "'-Djavax.net.ssl.trustStorePassword=hush\\2' -Dd";
+
+    assertThat(run(Map.of(variable, options), command))
+        .contains(variable + ": -Da='b c' -Dd")
+        .doesNotContain("hush");
+    assertThat(home.resolve("passwords")).hasContent("hush it's #1=*|hush\\2");
   }
 
   @Test
