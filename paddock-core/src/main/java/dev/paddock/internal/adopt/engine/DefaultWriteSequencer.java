@@ -12,7 +12,6 @@ import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.WriteSequencer;
-import dev.paddock.internal.adopt.engine.KeyWrite.ReadPolicy;
 import dev.paddock.internal.adopt.engine.PendingClear.State;
 import dev.paddock.internal.adopt.engine.UnconfirmedWrites.SendDecision;
 import dev.paddock.internal.load.CacheContext;
@@ -36,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends and replays the writes of one adopted cache. {@link UnconfirmedWrites} holds their state.
+ * The methods follow a key's write from its start, in the foreground or the background, to its
+ * outcome and its retries. Clears come after that.
  *
  * <p>An eviction is usually one command. It takes two steps if it cannot be sent immediately, is a
  * replay, comes from the key's own loader, or goes through a custom cache writer. Step one revokes
@@ -72,38 +73,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
   }
 
   @Override
-  public void setWriteListener(Consumer<KeyRange> listener) {
-    writeListener = listener;
-  }
-
-  @Override
-  public boolean putMustRevokeLeases(
-      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
-    boolean shortLived =
-        timeToLive != null
-            && timeToLive.compareTo(Duration.ZERO) > 0
-            && timeToLive.compareTo(maxTimeUntilFill) < 0;
-    return shortLived || !own.isEmpty() || deleter.usesSignalKeys();
-  }
-
-  @Override
-  public boolean isStalled() {
-    return unconfirmedWrites.hasWriteOlderThan(WriteAttempt.maxWaitNanos(cache.engine()));
-  }
-
-  @Override
-  public void stopSharingLoads(KeyRange key) {
-    loadRevoker.detachInProcessLoads(key);
-    loadRevoker.detachLoads(key);
-  }
-
-  @Override
-  public Write begin(Change change) {
-    loadRevoker.detachInProcessLoads(change.range());
-    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
-  }
-
-  @Override
   public <E extends Throwable> @Nullable Object run(
       Change change, Sender sender, @Nullable Command<E> command, boolean quiet) throws E {
     Write write = begin(change);
@@ -132,27 +101,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return result;
   }
 
-  private void replayIfIncomplete(Change clear, Sender sender) {
-    var _ =
-        clear
-            .deleter()
-            .checkAfterClear()
-            .whenComplete((complete, failure) -> {
-              if (failure != null && sender.allowsReplay()) {
-                begin(clear).recordFailure(failure);
-              }
-            });
-  }
-
-  @Override
-  public void repeatClear(KeyRange pattern, Deleter deleter) {
-    this.<RuntimeException>run(
-        new Change(pattern, null, deleter.scanning(), List.of()),
-        clear -> clearBackoff.repeat(pattern, deleter, clear),
-        null,
-        false);
-  }
-
   /** Waits for a command, and rethrows the Redis client's unchecked exception unwrapped. */
   private static void awaitCommand(CompletableFuture<?> step) {
     try {
@@ -165,6 +113,12 @@ final class DefaultWriteSequencer implements WriteSequencer {
       Thread.currentThread().interrupt();
       throw StoreFailures.unknownOutcome("interrupted during a write", e);
     }
+  }
+
+  @Override
+  public Write begin(Change change) {
+    loadRevoker.detachInProcessLoads(change.range());
+    return change.range().isPattern() ? new ForegroundClear(change) : new ForegroundWrite(change);
   }
 
   private final class ForegroundWrite implements Write {
@@ -206,6 +160,163 @@ final class DefaultWriteSequencer implements WriteSequencer {
     public boolean recordFailure(Throwable failure) {
       return recordOutcome(write, change.value(), failure);
     }
+  }
+
+  @Override
+  public void putInBackground(Change change, Supplier<CompletionStage<?>> send) {
+    loadRevoker.detachInProcessLoads(change.range());
+    revokeThenSend(
+        unconfirmedWrites.add(change.range(), change.deleter(), true, true), change, send);
+  }
+
+  @Override
+  public Pending evictInBackground(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
+    Function<KeyRange, List<Grant>> ownByKey = LoadRevoker.indexByKey(own);
+    List<CompletableFuture<?>> attempts = new ArrayList<>();
+    List<KeyWrite> batch = new ArrayList<>();
+    for (KeyRange range : ranges) {
+      loadRevoker.detachInProcessLoads(range);
+      if (range.isPattern()) {
+        attempts.add(startClear(new Change(range, null, deleter, own)));
+        continue;
+      }
+      Change change = new Change(range, null, deleter, ownByKey.apply(range));
+      KeyWrite write = unconfirmedWrites.addEviction(range, deleter, null);
+      attempts.add(write.attemptSucceeded);
+      if (loadRevoker.canEvictInOneCommand(change)
+          && unconfirmedWrites.decideSend(write) instanceof SendDecision.Send) {
+        batch.add(write);
+      } else {
+        startEviction(write, deleter, change.ownGrants());
+      }
+      if (batch.size() == LoadRevoker.BATCH_SIZE) {
+        sendEvictions(batch, deleter);
+        batch.clear();
+      }
+    }
+    if (!batch.isEmpty()) {
+      sendEvictions(batch, deleter);
+    }
+    return new WriteAttempt.PendingCommands(cache.engine(), attempts);
+  }
+
+  @Override
+  public Pending evictOtherValue(
+      KeyRange key, String keptDigest, Deleter deleter, List<Grant> own) {
+    loadRevoker.detachInProcessLoads(key);
+    KeyWrite write = unconfirmedWrites.addEviction(key, deleter, keptDigest);
+    startEviction(write, deleter, own);
+    return new WriteAttempt.PendingCommands(cache.engine(), List.of(write.attemptSucceeded));
+  }
+
+  private void sendEvictions(List<KeyWrite> writes, Deleter deleter) {
+    CompletableFuture<?> sent =
+        loadRevoker.evict(writes.stream().map(write -> write.key).toList(), deleter);
+    writes.forEach(write -> sendNow(write, null, () -> sent));
+  }
+
+  private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
+    revokeThenSend(
+        write,
+        new Change(write.key, null, revoker, own),
+        () -> write.deleter.delete(write.key.bytes(), write.keptDigest));
+  }
+
+  private void revokeThenSend(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
+    List<GrantedLoad<?, ?>> own = loadRevoker.callerLoadsOfKey(change);
+    own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
+    CompletableFuture<?> revoked = loadRevoker.revoke(change);
+    // Send a put from the executor, because connecting could block the revocation's I/O thread.
+    Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
+    revoked.whenCompleteAsync(
+        (ignored, failure) -> {
+          // If the revocation failed, fail the write when it is an eviction or comes from the key's
+          // own loader. Send any other put anyway, because a fill never overwrites a put. One risk
+          // remains: if the application stores a load's result itself, that result can overwrite
+          // the put.
+          if (failure == null || (change.value() != null && own.isEmpty())) {
+            sendUnlessSuperseded(write, change.value(), command);
+          } else {
+            recordOutcome(write, change.value(), failure);
+          }
+        },
+        next);
+  }
+
+  private void sendUnlessSuperseded(
+      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    switch (unconfirmedWrites.decideSend(write)) {
+      case SendDecision.Send _ -> sendNow(write, value, command);
+      case SendDecision.Skip(var later) -> later.thenAccept(write.attemptSucceeded::complete);
+      case SendDecision.Wait(var ended) ->
+          ended.thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
+    }
+  }
+
+  private void sendNow(
+      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
+    WriteAttempt.startCommand(command)
+        .whenComplete((ignored, failure) -> {
+          unconfirmedWrites.onCommandEnded(write);
+          recordOutcome(write, value, failure);
+        });
+  }
+
+  /** Returns true if the write failed, but a replay or another write will make up for it. */
+  private boolean recordOutcome(
+      KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
+    writeListener.accept(write.key);
+    boolean queued = false;
+    if (failure == null) {
+      unconfirmedWrites.recordSuccess(write);
+    } else {
+      String digest = value == null ? null : RawValues.digest(value);
+      queued = unconfirmedWrites.recordFailure(write, digest, failure);
+    }
+    write.attemptSucceeded.complete(failure == null);
+    return queued;
+  }
+
+  private CompletionStage<?> replay(KeyRange range) {
+    CompletableFuture<?> attempt = range.isPattern() ? replayClear(range) : replayKey(range);
+    // Fail if a write is still pending, so that the replay queue tries again.
+    return attempt.thenCompose(_ ->
+        unconfirmedWrites.awaitsReplay(range)
+            ? CompletableFuture.failedFuture(new CancellationException())
+            : COMPLETED_FUTURE);
+  }
+
+  private CompletableFuture<?> replayKey(KeyRange key) {
+    KeyWrite write = unconfirmedWrites.latestWrite(key);
+    return write == null
+        ? COMPLETED_FUTURE
+        : retryIfFailed(write, write.deleter.forReplay()).outcome();
+  }
+
+  @Override
+  public @Nullable Pending pending(byte[] bytes) {
+    if (isIdle()) {
+      return null;
+    }
+    KeyRange key = KeyRange.key(bytes);
+    WriteAttempt revocation = loadRevoker.findOrStartRevocation(key);
+    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
+    if (repair != null) {
+      startEviction(repair, repair.deleter, List.of());
+    }
+    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
+    if (write == null || !unconfirmedWrites.delaysReaders(write)) {
+      return revocation;
+    }
+    WriteAttempt attempt = retryIfFailed(write, write.deleter);
+    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
+  }
+
+  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
+    if (unconfirmedWrites.tryBeginRetry(write)) {
+      startEviction(write, revoker, List.of());
+    }
+    return unconfirmedWrites.latestAttempt(write);
   }
 
   private final class ForegroundClear implements Write {
@@ -259,62 +370,25 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
   }
 
-  @Override
-  public void putInBackground(Change change, Supplier<CompletionStage<?>> send) {
-    loadRevoker.detachInProcessLoads(change.range());
-    revokeThenSend(
-        unconfirmedWrites.add(change.range(), change.deleter(), true, true), change, send);
+  private void replayIfIncomplete(Change clear, Sender sender) {
+    var _ =
+        clear
+            .deleter()
+            .checkAfterClear()
+            .whenComplete((complete, failure) -> {
+              if (failure != null && sender.allowsReplay()) {
+                begin(clear).recordFailure(failure);
+              }
+            });
   }
 
   @Override
-  public Pending evictInBackground(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
-    Function<KeyRange, List<Grant>> ownByKey = LoadRevoker.indexByKey(own);
-    List<CompletableFuture<?>> attempts = new ArrayList<>();
-    List<KeyWrite> batch = new ArrayList<>();
-    for (KeyRange range : ranges) {
-      loadRevoker.detachInProcessLoads(range);
-      if (range.isPattern()) {
-        attempts.add(startClear(new Change(range, null, deleter, own)));
-        continue;
-      }
-      Change change = new Change(range, null, deleter, ownByKey.apply(range));
-      KeyWrite write = unconfirmedWrites.add(range, deleter, false, true);
-      attempts.add(write.attemptSucceeded);
-      if (loadRevoker.canEvictInOneCommand(change)
-          && unconfirmedWrites.decideSend(write) instanceof SendDecision.Send) {
-        batch.add(write);
-      } else {
-        startEviction(write, change.ownGrants());
-      }
-      if (batch.size() == LoadRevoker.BATCH_SIZE) {
-        sendEvictions(batch, deleter);
-        batch.clear();
-      }
-    }
-    if (!batch.isEmpty()) {
-      sendEvictions(batch, deleter);
-    }
-    return new WriteAttempt.PendingCommands(cache.engine(), attempts);
-  }
-
-  @Override
-  public Pending evictOtherValue(
-      KeyRange key, String keptDigest, Deleter deleter, List<Grant> own) {
-    loadRevoker.detachInProcessLoads(key);
-    KeyWrite write =
-        unconfirmedWrites.withLock(() -> {
-          KeyWrite added = unconfirmedWrites.add(key, deleter, false, true);
-          added.keptDigest = keptDigest;
-          return added;
-        });
-    startEviction(write, own);
-    return new WriteAttempt.PendingCommands(cache.engine(), List.of(write.attemptSucceeded));
-  }
-
-  private void sendEvictions(List<KeyWrite> writes, Deleter deleter) {
-    CompletableFuture<?> sent =
-        loadRevoker.evict(writes.stream().map(write -> write.key).toList(), deleter);
-    writes.forEach(write -> sendNow(write, null, () -> sent));
+  public void repeatClear(KeyRange pattern, Deleter deleter) {
+    this.<RuntimeException>run(
+        new Change(pattern, null, deleter.scanning(), List.of()),
+        clear -> clearBackoff.repeat(pattern, deleter, clear),
+        null,
+        false);
   }
 
   private CompletableFuture<?> startClear(Change change) {
@@ -324,6 +398,94 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return sendClear(clear, clear.deleter)
         .whenComplete((ignored, failure) -> recordOutcome(clear, failure))
         .handle((ignored, failure) -> failure == null);
+  }
+
+  /**
+   * Records a clear. An unconfirmed put may reach Redis after the clear, so the put's key is
+   * evicted separately. A background clear also separately evicts each key that the caller is
+   * loading.
+   */
+  private PendingClear registerClear(
+      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
+    return unconfirmedWrites.withLock(() -> {
+      PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
+      Set<KeyRange> keys = new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
+      if (state == State.BACKGROUND) {
+        keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
+      }
+      for (KeyRange key : keys) {
+        KeyWrite write = unconfirmedWrites.addEviction(key, change.deleter(), null);
+        evictions.add(write.attemptSucceeded);
+        steps.add(() -> startEviction(write, write.deleter, change.ownGrants()));
+      }
+      return clear;
+    });
+  }
+
+  private CompletableFuture<?> sendClear(PendingClear clear, Deleter deleter) {
+    Deleter.ClearGuard guard = newClearGuard(clear);
+    Deleter.Pipeline pipeline = deleter.pipeline();
+    if (pipeline != null) {
+      return loadRevoker
+          .revokeAll(clear, deleter, (pattern, isKept) -> pipeline.clear(pattern, isKept, guard))
+          .whenComplete((ignored, failure) -> guard.endBatch());
+    }
+    return loadRevoker
+        .revokeAll(clear, deleter)
+        .thenCompose(ignored ->
+            deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
+                ? WriteAttempt.startCommand(() -> deleter.deleteAll(clear.range.bytes(), guard))
+                    .thenApply(deleted -> true)
+                : COMPLETED_FUTURE)
+        .whenComplete((ignored, failure) -> guard.endBatch());
+  }
+
+  private Deleter.ClearGuard newClearGuard(PendingClear clear) {
+    return new Deleter.ClearGuard() {
+      @Override
+      public List<byte[]> beginBatch(List<byte[]> found) {
+        return unconfirmedWrites
+            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
+            .stream()
+            .map(KeyRange::bytes)
+            .toList();
+      }
+
+      @Override
+      public void endBatch() {
+        unconfirmedWrites.endDeleteBatch(clear);
+      }
+    };
+  }
+
+  private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
+    writeListener.accept(clear.range);
+    boolean queued = false;
+    if (failure == null) {
+      if (unconfirmedWrites.withLock(() -> clear.state != State.DROPPED)) {
+        clearBackoff.reset(clear.range);
+      }
+      // Mark again, because a long clear can outlast the mark that it began with.
+      loadRevoker.markClear(clear.range, clear.deleter);
+      unconfirmedWrites.recordSuccess(clear);
+    } else {
+      queued = unconfirmedWrites.recordFailure(clear, failure);
+    }
+    clear.attemptSucceeded.complete(failure == null);
+    return queued;
+  }
+
+  private CompletableFuture<?> replayClear(KeyRange range) {
+    PendingClear clear = unconfirmedWrites.findQueuedClear(range);
+    if (clear == null) {
+      return COMPLETED_FUTURE;
+    }
+    if (unconfirmedWrites.tryBeginRetry(clear)) {
+      clearBackoff
+          .repeat(range, clear.deleter, () -> sendClear(clear, clear.deleter.scanning()))
+          .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
+    }
+    return clear.attemptSucceeded;
   }
 
   @Override
@@ -350,164 +512,35 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return known;
   }
 
-  /**
-   * Records a clear. An unconfirmed put may reach Redis after the clear, so the put's key is
-   * evicted separately. A background clear also separately evicts each key that the caller is
-   * loading.
-   */
-  private PendingClear registerClear(
-      Change change, State state, List<Runnable> steps, List<CompletableFuture<?>> evictions) {
-    return unconfirmedWrites.withLock(() -> {
-      PendingClear clear = unconfirmedWrites.add(change.range(), change.deleter(), state);
-      Set<KeyRange> keys = new LinkedHashSet<>(unconfirmedWrites.keysWithUnconfirmedPuts(clear));
-      if (state == State.BACKGROUND) {
-        keys.addAll(loadRevoker.keysLoadedByCaller(change, clear));
-      }
-      for (KeyRange key : keys) {
-        KeyWrite write = unconfirmedWrites.add(key, change.deleter(), false, true);
-        evictions.add(write.attemptSucceeded);
-        steps.add(() -> startEviction(write, change.ownGrants()));
-      }
-      return clear;
-    });
-  }
-
-  private void startEviction(KeyWrite write, List<Grant> ownGrants) {
-    startEviction(write, write.deleter, ownGrants);
-  }
-
-  private void startEviction(KeyWrite write, Deleter revoker, List<Grant> own) {
-    revokeThenSend(
-        write,
-        new Change(write.key, null, revoker, own),
-        () -> write.deleter.delete(write.key.bytes(), write.keptDigest));
-  }
-
-  private void revokeThenSend(KeyWrite write, Change change, Supplier<CompletionStage<?>> command) {
-    List<GrantedLoad<?, ?>> own = loadRevoker.callerLoadsOfKey(change);
-    own.forEach(load -> load.delayFillUntil(write.attemptSucceeded));
-    CompletableFuture<?> revoked = loadRevoker.revoke(change);
-    // Send a put from the executor, because connecting could block the revocation's I/O thread.
-    Executor next = revoked.isDone() || change.value() == null ? Runnable::run : executor;
-    revoked.whenCompleteAsync(
-        (ignored, failure) -> {
-          // If the revocation failed, fail the write when it is an eviction or comes from the key's
-          // own loader. Send any other put anyway, because a fill never overwrites a put. One risk
-          // remains: if the application stores a load's result itself, that result can overwrite
-          // the put.
-          if (failure == null || (change.value() != null && own.isEmpty())) {
-            sendUnlessSuperseded(write, change.value(), command);
-          } else {
-            recordOutcome(write, change.value(), failure);
-          }
-        },
-        next);
-  }
-
-  private void sendUnlessSuperseded(
-      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    SendDecision decision = unconfirmedWrites.decideSend(write);
-    if (decision instanceof SendDecision.Skip skip) {
-      skip.laterWriteSucceeded().thenAccept(write.attemptSucceeded::complete);
-    } else if (decision instanceof SendDecision.Wait wait) {
-      wait.commandsEnded()
-          .thenRunAsync(() -> sendUnlessSuperseded(write, value, command), executor);
-    } else {
-      sendNow(write, value, command);
-    }
-  }
-
-  private void sendNow(
-      KeyWrite write, byte @Nullable [] value, Supplier<CompletionStage<?>> command) {
-    WriteAttempt.startCommand(command)
-        .whenComplete((ignored, failure) -> {
-          unconfirmedWrites.onCommandEnded(write);
-          recordOutcome(write, value, failure);
-        });
-  }
-
-  /** Returns true if the write failed, but a replay or another write will make up for it. */
-  private boolean recordOutcome(
-      KeyWrite write, byte @Nullable [] value, @Nullable Throwable failure) {
-    writeListener.accept(write.key);
-    boolean queued = false;
-    if (failure == null) {
-      unconfirmedWrites.recordSuccess(write);
-    } else {
-      queued =
-          unconfirmedWrites.recordFailure(
-                  write, value == null ? null : RawValues.digest(value), failure)
-              || onReplayOverflow(write.key, write.deleter, () -> unconfirmedWrites.forget(write));
-    }
-    write.attemptSucceeded.complete(failure == null);
-    return queued;
-  }
-
-  private Deleter.ClearGuard newClearGuard(PendingClear clear) {
-    return new Deleter.ClearGuard() {
-      @Override
-      public List<byte[]> beginBatch(List<byte[]> found) {
-        return unconfirmedWrites
-            .beginDeleteBatch(clear, found.stream().map(KeyRange::key).toList())
-            .stream()
-            .map(KeyRange::bytes)
-            .toList();
-      }
-
-      @Override
-      public void endBatch() {
-        unconfirmedWrites.endDeleteBatch(clear);
-      }
-    };
-  }
-
-  private CompletableFuture<?> sendClear(PendingClear clear, Deleter deleter) {
-    Deleter.ClearGuard guard = newClearGuard(clear);
-    Deleter.Pipeline pipeline = deleter.pipeline();
-    if (pipeline != null) {
-      return loadRevoker
-          .revokeAll(clear, deleter, (pattern, isKept) -> pipeline.clear(pattern, isKept, guard))
-          .whenComplete((ignored, failure) -> guard.endBatch());
-    }
-    return loadRevoker
-        .revokeAll(clear, deleter)
-        .thenCompose(ignored ->
-            deleter.knowsValueKeys() || unconfirmedWrites.tryBeginUnfilteredClear(clear)
-                ? WriteAttempt.startCommand(() -> deleter.deleteAll(clear.range.bytes(), guard))
-                    .thenApply(deleted -> true)
-                : COMPLETED_FUTURE)
-        .whenComplete((ignored, failure) -> guard.endBatch());
-  }
-
-  private boolean recordOutcome(PendingClear clear, @Nullable Throwable failure) {
-    writeListener.accept(clear.range);
-    boolean queued = false;
-    if (failure == null) {
-      if (unconfirmedWrites.withLock(() -> clear.state != State.DROPPED)) {
-        clearBackoff.reset(clear.range);
-      }
-      // Mark again, because a long clear can outlast the mark that it began with.
-      loadRevoker.markClear(clear.range, clear.deleter);
-      unconfirmedWrites.recordSuccess(clear);
-    } else {
-      queued =
-          unconfirmedWrites.recordFailure(clear, failure)
-              || onReplayOverflow(
-                  clear.range, clear.deleter, () -> unconfirmedWrites.forget(clear));
-    }
-    clear.attemptSucceeded.complete(failure == null);
-    return queued;
-  }
-
-  private boolean onReplayOverflow(KeyRange range, Deleter deleter, Runnable forget) {
-    return !cache.engine().isClosed()
-        && unconfirmedWrites.onReplayOverflow(
-            range, deleter, deleter.cachePatternOf(range), forget);
-  }
-
   @Override
   public Pending revokeLeases(Collection<KeyRange> ranges, Deleter deleter, List<Grant> own) {
     return loadRevoker.revokeRanges(ranges, deleter, own);
+  }
+
+  @Override
+  public void stopSharingLoads(KeyRange key) {
+    loadRevoker.detachInProcessLoads(key);
+    loadRevoker.detachLoads(key);
+  }
+
+  @Override
+  public void setWriteListener(Consumer<KeyRange> listener) {
+    writeListener = listener;
+  }
+
+  @Override
+  public boolean putMustRevokeLeases(
+      @Nullable Duration timeToLive, Deleter deleter, List<Grant> own) {
+    boolean shortLived =
+        timeToLive != null
+            && timeToLive.compareTo(Duration.ZERO) > 0
+            && timeToLive.compareTo(maxTimeUntilFill) < 0;
+    return shortLived || !own.isEmpty() || deleter.usesSignalKeys();
+  }
+
+  @Override
+  public boolean isStalled() {
+    return unconfirmedWrites.hasWriteOlderThan(WriteAttempt.maxWaitNanos(cache.engine()));
   }
 
   @Override
@@ -532,70 +565,8 @@ final class DefaultWriteSequencer implements WriteSequencer {
     return !unconfirmedWrites.isEmpty() && unconfirmedWrites.hasUnfinishedWrite(key);
   }
 
-  @Override
-  public @Nullable Pending pending(byte[] bytes) {
-    if (isIdle()) {
-      return null;
-    }
-    KeyRange key = KeyRange.key(bytes);
-    WriteAttempt revocation = loadRevoker.findOrStartRevocation(key);
-    KeyWrite repair = unconfirmedWrites.registerEvictionIfCleared(key);
-    if (repair != null) {
-      startEviction(repair, List.of());
-    }
-    KeyWrite write = repair != null ? repair : unconfirmedWrites.latestWrite(key);
-    if (write == null || unconfirmedWrites.withLock(() -> write.readPolicy == ReadPolicy.NO_WAIT)) {
-      return revocation;
-    }
-    WriteAttempt attempt = retryIfFailed(write, write.deleter);
-    return revocation == null ? attempt : attempt.alsoWaitingFor(revocation);
-  }
-
-  private WriteAttempt retryIfFailed(KeyWrite write, Deleter revoker) {
-    if (unconfirmedWrites.tryBeginRetry(write)) {
-      startEviction(write, revoker, List.of());
-    }
-    // If the wait for a slow put times out, the reader uses the stored value, as in plain Spring.
-    return unconfirmedWrites.withLock(() ->
-        new WriteAttempt(
-            cache.engine(),
-            write.attemptSucceeded,
-            write.attemptStartNanos,
-            write.readPolicy != ReadPolicy.MISS_UNLESS_CONFIRMED));
-  }
-
-  private CompletionStage<?> replay(KeyRange range) {
-    CompletableFuture<?> attempt;
-    if (range.isPattern()) {
-      attempt = replayClear(range);
-    } else {
-      KeyWrite write = unconfirmedWrites.latestWrite(range);
-      attempt =
-          write == null
-              ? COMPLETED_FUTURE
-              : retryIfFailed(write, write.deleter.forReplay()).outcome();
-    }
-    // Fail if a write is still pending, so that the replay queue tries again.
-    return attempt.thenCompose(ignored ->
-        (range.isPattern()
-                    ? unconfirmedWrites.findQueuedClear(range)
-                    : unconfirmedWrites.latestWrite(range))
-                == null
-            ? COMPLETED_FUTURE
-            : CompletableFuture.failedFuture(new CancellationException()));
-  }
-
-  private CompletableFuture<?> replayClear(KeyRange range) {
-    PendingClear clear = unconfirmedWrites.findQueuedClear(range);
-    if (clear == null) {
-      return COMPLETED_FUTURE;
-    }
-    if (unconfirmedWrites.tryBeginRetry(clear)) {
-      clearBackoff
-          .repeat(range, clear.deleter, () -> sendClear(clear, clear.deleter.scanning()))
-          .whenComplete((ignored, failure) -> recordOutcome(clear, failure));
-    }
-    return clear.attemptSucceeded;
+  int queuedReplayCount() {
+    return unconfirmedWrites.replayQueue.size();
   }
 
   @Override
@@ -619,10 +590,6 @@ final class DefaultWriteSequencer implements WriteSequencer {
     }
     return CompletableFuture.allOf(
         all.stream().map(CompletionStage::toCompletableFuture).toArray(CompletableFuture[]::new));
-  }
-
-  int queuedReplayCount() {
-    return unconfirmedWrites.replayQueue.size();
   }
 
   /** Finishes the writes for a shutdown, including the evictions that wait to be repeated. */
