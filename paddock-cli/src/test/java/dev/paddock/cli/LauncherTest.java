@@ -228,7 +228,7 @@ final class LauncherTest {
   void storePasswords_reachJava_butNotInTheOptionsThatItPrints(String variable, String command)
       throws Exception {
     String note = "#!/bin/sh\necho \"Picked up " + variable + ": $" + variable + "\" >&2\n";
-    String save = "echo \"$PADDOCK_KEY_STORE_PASSWORD|$PADDOCK_TRUST_STORE_PASSWORD\" > '%s'\n";
+    String save = "printenv PADDOCK_KEY_STORE_PASSWORD PADDOCK_TRUST_STORE_PASSWORD > '%s'\n";
     program("java", note + save.formatted(home.resolve("passwords")) + JAVA);
     program("mvn", note + ": > paddock-cli/target/paddock.jar\n");
     Files.delete(home.resolve("paddock-cli/target/paddock.jar"));
@@ -239,7 +239,7 @@ final class LauncherTest {
     assertThat(run(Map.of(variable, options), command))
         .contains(variable + ": -Da='b c' -Dd")
         .doesNotContain("hush");
-    assertThat(home.resolve("passwords")).hasContent("hush it's #1=*|hush\\2");
+    assertThat(home.resolve("passwords")).hasContent("hush it's #1=*\nhush\\2");
   }
 
   @Test

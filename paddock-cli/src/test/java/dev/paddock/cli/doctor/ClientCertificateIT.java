@@ -90,6 +90,7 @@ final class ClientCertificateIT {
   }
 
   @Test
+  @Tag("full")
   void pemFiles_letARedlockBeBootstrapped() {
     String[] args = {
       "bootstrap",
