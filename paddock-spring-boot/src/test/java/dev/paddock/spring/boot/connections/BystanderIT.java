@@ -14,7 +14,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
@@ -399,7 +399,7 @@ final class BystanderIT {
 
   /** A dropped connection stays in the pool and fails its next command, even much later. */
   private static boolean alsoHappensWithoutPaddock(RuntimeException failure, ServerFault fault) {
-    return fault.dropsConnections() && FactoryRoute.isOutage(failure);
+    return fault.dropsConnections() && Outages.isOutage(failure);
   }
 
   private void awaitRounds() {

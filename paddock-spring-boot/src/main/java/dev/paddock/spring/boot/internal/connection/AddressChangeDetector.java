@@ -4,20 +4,21 @@
  */
 package dev.paddock.spring.boot.internal.connection;
 
-import dev.paddock.spring.boot.internal.Logs;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 
-/** Detects when the factory of Paddock's own cache manager changes its server or database. */
+/** Detects when a connection factory changes its server or database. */
 final class AddressChangeDetector {
   private final Supplier<Object> address;
   private final Object initialAddress;
+  private final Runnable onFirstChange;
   private final AtomicBoolean changeSeen = new AtomicBoolean();
 
-  AddressChangeDetector(RedisConnectionFactory factory) {
-    this.address = FactoryAddress.supplier(factory, true);
+  AddressChangeDetector(RedisConnectionFactory factory, boolean plain, Runnable onFirstChange) {
+    this.address = FactoryAddress.supplier(factory, plain);
     this.initialAddress = address.get();
+    this.onFirstChange = onFirstChange;
   }
 
   /**
@@ -28,11 +29,7 @@ final class AddressChangeDetector {
     if (!changeSeen.get()
         && !address.get().equals(initialAddress)
         && changeSeen.compareAndSet(false, true)) {
-      Logs.of(FactoryStores.class)
-          .warn(
-              "The connection factory has another server or database now, so "
-                  + FactoryStores.NO_CACHING_WARNING
-                  + ".");
+      onFirstChange.run();
     }
     return changeSeen.get();
   }

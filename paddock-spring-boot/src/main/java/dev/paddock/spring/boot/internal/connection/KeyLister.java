@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.connection;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.internal.RedisError;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import io.lettuce.core.api.async.BaseRedisAsyncCommands;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
@@ -55,7 +56,7 @@ public record KeyLister(int batchSize, boolean hasFallback) {
    * command. A server that is loading, busy or unreachable would fail the other command too.
    */
   public @Nullable KeyLister fallbackAfter(Throwable failure) {
-    if (!hasFallback || FactoryRoute.isOutage(failure) || !RedisError.isCommandRefused(failure)) {
+    if (!hasFallback || Outages.isOutage(failure) || !RedisError.isCommandRefused(failure)) {
       return null;
     }
     return scans() ? KEYS_ONLY : SCAN_ONLY;
@@ -144,7 +145,7 @@ public record KeyLister(int batchSize, boolean hasFallback) {
         KeyLister lister, FactoryRoute route, ReactiveKeyCommands redis, byte[] pattern) {
       RedisConnectionFactory factory = route.factory();
       if (isLettuceWithSeveralServers(factory) && (lister.scans() || !lister.hasFallback)) {
-        Scheduler pool = Schedulers.fromExecutor(route.scanWorkers);
+        Scheduler pool = Schedulers.fromExecutor(route.dispatcher.pools.scanWorkers);
         return Flux.using(
                 factory::getConnection,
                 connection -> toFlux(lister.list(factory, true, connection, pattern)),

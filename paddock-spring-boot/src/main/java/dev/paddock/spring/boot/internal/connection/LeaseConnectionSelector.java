@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.connection;
 
 import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.spring.boot.internal.dispatch.Command.ConnectionKind;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -24,12 +25,6 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 final class LeaseConnectionSelector {
-  enum ConnectionKind {
-    DEFAULT,
-    BLOCKING,
-    REACTIVE
-  }
-
   /** The length of the owner ID that starts the first argument of every lease script. */
   private static final int OWNER_ID_BYTES = 32;
 

@@ -15,7 +15,7 @@ import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ValueAccess;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ThreadUtils;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
@@ -134,7 +134,7 @@ public final class CoordinatedCache implements CommitRevocations.Revoker {
           () -> cache.get(key));
     } catch (RuntimeException e) {
       health().onFailedRead();
-      if (e instanceof DataAccessException && FactoryRoute.isOutage(e)) {
+      if (e instanceof DataAccessException && Outages.isOutage(e)) {
         suspectOutage();
       }
       throw e;

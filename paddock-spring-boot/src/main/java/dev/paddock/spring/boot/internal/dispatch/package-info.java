@@ -7,6 +7,8 @@
  * The threads, queues and deadlines of the commands that Paddock sends on borrowed connections.
  *
  * <ul>
+ *   <li>{@code CommandDispatcher} sends each {@code Command} on one of the {@code CommandPools}, or
+ *       in a {@code CallerThreadScope}. {@code ReplyTracker} knows when Redis last answered.
  *   <li>{@code ShardWorkers} keeps a dead Cluster shard from taking all of a route's threads. It
  *       learns of a failover from a {@code ShardFinder}.
  *   <li>{@code StaleCommands} keeps the retries of lock commands from prolonging an outage.

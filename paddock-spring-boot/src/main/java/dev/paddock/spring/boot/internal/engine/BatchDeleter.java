@@ -12,6 +12,7 @@ import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
 import dev.paddock.spring.boot.internal.connection.KeyLister;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -104,7 +105,7 @@ public record BatchDeleter(ClearGuard guard, boolean deletesReceipts) {
       }
     } catch (DataAccessException e) {
       // Ignore errors other than outages, so that an ACL on lease keys cannot block the clear.
-      if (FactoryRoute.isOutage(e)) {
+      if (Outages.isOutage(e)) {
         throw e;
       }
     }
@@ -127,7 +128,7 @@ public record BatchDeleter(ClearGuard guard, boolean deletesReceipts) {
               found -> {
                 List<byte[]> batch = guard.beginBatch(withoutChangeLogKey(found));
                 return unlink(redis, receiptKeys(batch))
-                    .onErrorReturn(failure -> !FactoryRoute.isOutage(failure), 0L)
+                    .onErrorReturn(failure -> !Outages.isOutage(failure), 0L)
                     .then(unlink(redis, batch.toArray(byte[][]::new)))
                     .doOnTerminate(guard::endBatch);
               },

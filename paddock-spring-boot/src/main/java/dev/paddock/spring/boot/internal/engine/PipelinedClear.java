@@ -9,6 +9,7 @@ import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.redis.internal.RedisDeleter;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import dev.paddock.spring.boot.internal.connection.FactoryTransport;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -86,7 +87,7 @@ public final class PipelinedClear {
         unlink(redis, leases)
             .then(Mono.<Long>empty())
             .onErrorResume(
-                failure -> !FactoryRoute.isOutage(failure),
+                failure -> !Outages.isOutage(failure),
                 refusal -> Mono.fromRunnable(() -> revocationRefusal = refusal));
     Mono<Long> deletion = unlink(redis, guard.beginBatch(BatchDeleter.withoutChangeLogKey(values)));
     return Flux.mergeDelayError(1, revocation, deletion).single().doOnTerminate(guard::endBatch);

@@ -13,7 +13,7 @@ import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.protocol.Generation;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import java.util.List;
@@ -65,7 +65,7 @@ final class ScriptlessDelivery {
                   () -> connection -> connection.serverCommands().info())
               .thenApply(ScriptlessDelivery::generationOf)
               .exceptionallyCompose(failure ->
-                  FactoryRoute.isOutage(failure)
+                  Outages.isOutage(failure)
                       ? failedFuture(failure)
                       : completedFuture(Generation.UNKNOWN));
     }

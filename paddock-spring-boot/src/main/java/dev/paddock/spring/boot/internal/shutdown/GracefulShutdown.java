@@ -131,11 +131,11 @@ public final class GracefulShutdown implements SmartLifecycle {
     FactoryRoute route = store.route();
     CompletableFuture<?> released = releaseLeases(store.paddock());
     // Do not wait if Redis has never replied, because no load can have obtained a lease.
-    if (!route.hasRedisReplied()) {
+    if (!route.dispatcher.replies.hasRedisReplied()) {
       return CompletableFuture.completedFuture(true);
     }
     // Also wait for background fills and releases, which would otherwise leave their leases behind.
-    return route.whenDoneOrStalled(
+    return route.dispatcher.replies.whenDoneOrStalled(
         CompletableFuture.allOf(released, route.whenCommandsFinish()),
         Collections.max(List.of(store.commandTimeout(), MIN_REPLY_TIMEOUT)));
   }

@@ -14,7 +14,7 @@ import dev.paddock.internal.adopt.WriteSequencer.Change;
 import dev.paddock.internal.adopt.WriteSequencer.Command;
 import dev.paddock.spring.boot.internal.ThreadUtils;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
+import dev.paddock.spring.boot.internal.dispatch.CallerThreadScope;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.AppKey;
 import dev.paddock.spring.boot.internal.ThreadUtils;
-import dev.paddock.spring.boot.internal.connection.FactoryRoute.CallerThreadScope;
+import dev.paddock.spring.boot.internal.dispatch.CallerThreadScope;
 import dev.paddock.spring.boot.internal.load.ExpectedPut;
 import dev.paddock.spring.boot.internal.transaction.WriteTiming;
 import java.time.Duration;

@@ -6,6 +6,8 @@ package dev.paddock.spring.boot.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.internal.dispatch.CallerThreadScope;
+import dev.paddock.spring.boot.internal.dispatch.CommandPools;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -50,8 +52,8 @@ final class FactoryRouteTest {
 
   @Test
   void pendingCommandsForOtherShards_failBeyondTheLimit_andBlockNeitherCallerNorThreadPool() {
-    try (FactoryRoute.CallerThreadScope caller = route.openCallerThreadScope()) {
-      for (int i = 0; i < FactoryRoute.MAX_OFF_SHARD_COMMANDS; i++) {
+    try (CallerThreadScope caller = route.openCallerThreadScope()) {
+      for (int i = 0; i < CommandPools.MAX_OFF_SHARD_COMMANDS; i++) {
         assertThat(sendOffShard()).isNotDone();
       }
       caller.sendUntil(() -> false);

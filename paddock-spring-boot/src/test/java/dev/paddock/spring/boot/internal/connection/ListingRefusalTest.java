@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.internal.dispatch.Outages;
 import java.util.NoSuchElementException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +43,7 @@ final class ListingRefusalTest {
             "Could not get a resource from the pool",
             new JedisException(new NoSuchElementException("Timeout waiting for idle object")));
 
-    assertThat(FactoryRoute.isOutage(failure)).isTrue();
+    assertThat(Outages.isOutage(failure)).isTrue();
     assertThat(KeyLister.SCAN.fallbackAfter(failure)).isNull();
   }
 }
