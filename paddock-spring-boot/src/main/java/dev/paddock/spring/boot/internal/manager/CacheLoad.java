@@ -5,12 +5,15 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.LoadContext;
+import dev.paddock.LoadFailedException;
+import dev.paddock.internal.async.FutureErrors;
 import dev.paddock.spring.boot.internal.transaction.ChangeCheck;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.springframework.cache.support.NullValue;
 
 /**
  * One caller's load through an {@link OwnCache}. The engine gets a copy of the result, so the
@@ -70,5 +73,14 @@ final class CacheLoad {
   @SuppressWarnings("ReferenceEquality") // An equal value is not the same object.
   @Nullable Object originalOrCopy(@Nullable Object answer, UnaryOperator<@Nullable Object> copy) {
     return answer != null && answer == resultForEngine ? originalResult : copy.apply(answer);
+  }
+
+  static @Nullable Object withoutNullMarker(@Nullable Object value) {
+    return value instanceof NullValue ? null : value;
+  }
+
+  static Throwable causeOf(LoadFailedException e) {
+    Throwable cause = e.getCause();
+    return cause == null ? e : FutureErrors.unwrap(cause);
   }
 }

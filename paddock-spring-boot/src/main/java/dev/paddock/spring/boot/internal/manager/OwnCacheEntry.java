@@ -44,7 +44,7 @@ public final class OwnCacheEntry implements ProtectedEntry {
     this.cache = cache;
     this.engine = engine;
     this.key = key;
-    this.id = id(engine, cache instanceof OwnCache own ? own.bindPrefix(key) : key);
+    this.id = id(engine, cache instanceof OwnCache own ? own.state.bindPrefix(key) : key);
     this.errorHandler = errorHandler;
     this.asyncGetOrLoad = loader -> cache.retrieve(key, loader);
   }
@@ -56,7 +56,7 @@ public final class OwnCacheEntry implements ProtectedEntry {
   /** Captures this thread's key prefix and transaction, for a load that starts later. */
   public void captureCallerContext() {
     if (cache instanceof OwnCache own) {
-      asyncGetOrLoad = own.prepareAsyncGet(key);
+      asyncGetOrLoad = own.asyncLoads.prepareAsyncGet(key);
     }
   }
 

@@ -8,6 +8,9 @@
  * <ul>
  *   <li>{@code OwnCacheManager} builds each {@code OwnCache}, with the defaults from {@code
  *       RedisCacheSettings}. A {@code CacheLoad} is one load.
+ *   <li>An {@code OwnCache} delegates to {@code OwnCacheReads}, {@code OwnCacheAsyncLoads}, {@code
+ *       OwnCachePuts} and {@code OwnCacheEvictions}, which share an {@code OwnCacheState}. {@code
+ *       DeferredWrites} holds writes back until the commit.
  *   <li>{@code SpringKeyFormat} and {@code PrefixedKeyFormat} format keys, and {@code
  *       MultiTypeCodec} encodes values. {@code CachedTypesProcessor} registers their types for
  *       native images.
