@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps all scripts of a lease on one of a Lettuce factory's two shared connections, the blocking
@@ -34,8 +33,7 @@ final class LeaseConnectionSelector {
    */
   private static final int MAX_TRACKED_LEASE_OWNERS = 1_024;
 
-  private static final ThreadLocal<@Nullable ConnectionKind> KIND_FOR_NEW_LEASE =
-      new ThreadLocal<>();
+  private static final ScopedValue<ConnectionKind> KIND_FOR_NEW_LEASE = ScopedValue.newInstance();
 
   private final Object lock = new Object();
   private final Map<ByteBuffer, ConnectionKind> kindByLeaseOwner =
@@ -59,12 +57,7 @@ final class LeaseConnectionSelector {
   /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */
   <T> T runOnConnection(ConnectionKind kind, Supplier<T> task) {
     anyLeaseAssigned = true;
-    KIND_FOR_NEW_LEASE.set(kind);
-    try {
-      return task.get();
-    } finally {
-      KIND_FOR_NEW_LEASE.remove();
-    }
+    return ScopedValue.where(KIND_FOR_NEW_LEASE, kind).call(task::get);
   }
 
   ConnectionKind selectForScript(byte[][] args) {
@@ -72,10 +65,9 @@ final class LeaseConnectionSelector {
       return ConnectionKind.DEFAULT;
     }
     ByteBuffer owner = ByteBuffer.wrap(args[0], 0, OWNER_ID_BYTES);
-    ConnectionKind chosen = KIND_FOR_NEW_LEASE.get();
     synchronized (lock) {
-      if (chosen != null
-          && kindByLeaseOwner.put(owner, chosen) == null
+      if (KIND_FOR_NEW_LEASE.isBound()
+          && kindByLeaseOwner.put(owner, KIND_FOR_NEW_LEASE.get()) == null
           && kindByLeaseOwner.size() > MAX_TRACKED_LEASE_OWNERS) {
         kindByLeaseOwner.remove(kindByLeaseOwner.keySet().iterator().next());
       }

@@ -47,8 +47,8 @@ import org.springframework.util.ObjectUtils;
  */
 final class OutboxCall {
   private static final ThreadLocal<@Nullable OutboxCall> CURRENT = new ThreadLocal<>();
-  private static final ThreadLocal<@Nullable OutboxCall> CURRENT_CACHE_PUT_CALL =
-      new ThreadLocal<>();
+  private static final ScopedValue<@Nullable OutboxCall> CURRENT_CACHE_PUT_CALL =
+      ScopedValue.newInstance();
   private static final Set<Method> WARNED_METHODS =
       Collections.newSetFromMap(Collections.synchronizedMap(new WeakHashMap<>()));
   private static final AtomicBoolean WARNED_OF_FAILURE = new AtomicBoolean();
@@ -66,13 +66,7 @@ final class OutboxCall {
         public void aroundCachePut(CachedCall call, Cache cache, Object key, Runnable put) {
           OutboxRows rows = OutboxRows.currentIfWritable();
           int before = rows == null ? 0 : rows.rowCount();
-          OutboxCall outer = CURRENT_CACHE_PUT_CALL.get();
-          CURRENT_CACHE_PUT_CALL.set((OutboxCall) call.hookState());
-          try {
-            put.run();
-          } finally {
-            CURRENT_CACHE_PUT_CALL.set(outer);
-          }
+          ScopedValue.where(CURRENT_CACHE_PUT_CALL, (OutboxCall) call.hookState()).run(put);
           if (rows != null && rows.rowCount() == before) {
             // Record the outbox row here, because a transaction-aware cache has deferred the put.
             recordEviction(cache, key);
@@ -178,7 +172,7 @@ final class OutboxCall {
 
   /** Returns the call whose result this thread is putting, even if that call has returned. */
   static @Nullable OutboxCall callOfCurrentPut() {
-    OutboxCall putCall = CURRENT_CACHE_PUT_CALL.get();
+    OutboxCall putCall = CURRENT_CACHE_PUT_CALL.isBound() ? CURRENT_CACHE_PUT_CALL.get() : null;
     return putCall != null ? putCall : CURRENT.get();
   }
 

@@ -146,10 +146,11 @@ public record CacheProperty(
   }
 
   private static String describeOtherwise(CacheConfiguration<?, ?> configuration) {
-    if (configuration.otherwise() instanceof Otherwise.UseFallback) {
-      return "fallback";
-    }
-    return configuration.otherwise() instanceof Otherwise.Fail ? "fail" : "load-degraded";
+    return switch (configuration.otherwise()) {
+      case Otherwise.UseFallback<?, ?> _ -> "fallback";
+      case Otherwise.Fail<?, ?> _ -> "fail";
+      case Otherwise.LoadDegraded<?, ?> _ -> "load-degraded";
+    };
   }
 
   private static int toIntBytes(DataSize size) {
