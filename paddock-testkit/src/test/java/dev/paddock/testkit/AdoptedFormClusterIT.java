@@ -5,8 +5,8 @@
 package dev.paddock.testkit;
 
 import dev.paddock.redis.internal.store.RedisFillStore;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;

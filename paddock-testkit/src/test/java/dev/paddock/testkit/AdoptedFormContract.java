@@ -29,7 +29,7 @@ import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
-import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

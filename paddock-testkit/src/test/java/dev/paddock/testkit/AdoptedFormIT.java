@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.internal.protocol.AcquireReply.Status;
 import dev.paddock.redis.internal.store.RedisFillStore;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.testkit;
 
-import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
 
 final class AdoptedFormTest extends AdoptedFormContract {
   @Override

@@ -8,7 +8,7 @@ import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreOptions;
-import dev.paddock.testkit.internal.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;

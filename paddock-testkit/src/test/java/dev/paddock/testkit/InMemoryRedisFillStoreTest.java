@@ -10,8 +10,8 @@ import dev.paddock.internal.protocol.AcquireReply;
 import dev.paddock.internal.protocol.AcquireRequest;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.FillStoreTck;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreTck;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

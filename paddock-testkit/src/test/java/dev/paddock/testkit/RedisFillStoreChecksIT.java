@@ -13,7 +13,7 @@ import dev.paddock.internal.protocol.ChangeListener;
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreKey;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;

@@ -6,9 +6,9 @@ package dev.paddock.testkit;
 
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreOptions;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.FillStoreTck;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreTck;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

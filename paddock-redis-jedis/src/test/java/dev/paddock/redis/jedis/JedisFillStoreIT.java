@@ -5,9 +5,9 @@
 package dev.paddock.redis.jedis;
 
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.FillStoreTck;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreTck;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

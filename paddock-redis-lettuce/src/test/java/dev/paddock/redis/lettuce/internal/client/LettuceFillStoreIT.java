@@ -6,9 +6,9 @@ package dev.paddock.redis.lettuce.internal.client;
 
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.testkit.RedisServerProcess;
-import dev.paddock.testkit.internal.FillStoreHarness;
-import dev.paddock.testkit.internal.FillStoreTck;
-import dev.paddock.testkit.internal.RedisServerHarness;
+import dev.paddock.testkit.fillstore.FillStoreHarness;
+import dev.paddock.testkit.fillstore.FillStoreTck;
+import dev.paddock.testkit.fillstore.RedisServerHarness;
 import dev.paddock.testkit.internal.TransportTesting;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit.internal;
+package dev.paddock.testkit.fillstore;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
@@ -13,6 +13,7 @@ import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisConsole;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.RealTimeWaits;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -26,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It does not start or stop servers, so a whole test class can share one. Each new harness
  * deletes all keys and resets the server settings that the tests change. It is not thread-safe.
- *
- * @since 0.1.0
  */
 public final class RedisServerHarness implements FillStoreHarness {
   private final RedisConsole console;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.testkit.internal;
+package dev.paddock.testkit.fillstore;
 
 import dev.paddock.internal.protocol.FillStore;
 import dev.paddock.spi.Environment;
@@ -15,8 +15,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * Connects {@link FillStoreTck} to the store under test. It supplies a dedicated server and control
  * over time.
- *
- * @since 0.1.0
  */
 public interface FillStoreHarness extends AutoCloseable {
 
