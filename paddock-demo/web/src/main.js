@@ -8,6 +8,7 @@ import { save, toHtml, toPng } from './export.js';
 import { RunModel } from './model.js';
 import { DEFAULTS, fromFragment, toFragment, toPlan } from './settings.js';
 import { Side } from './side.js';
+import { isMeasured } from './verdict.js';
 
 const FIRST = {
   a: { ...DEFAULTS, experiment: 'unprotected', sourceConnections: 5 },
@@ -156,7 +157,7 @@ function setBusy(value) {
 }
 
 function remember(side) {
-  history.push({ side: side.name, settings: { ...side.model.settings }, row: side.model.row, measured: side.model.isMeasured() });
+  history.push({ side: side.name, settings: { ...side.model.settings }, row: side.model.row });
   showHistory();
 }
 
@@ -168,7 +169,7 @@ function showHistory() {
   // Only add rows, because a link in an old one may have the focus.
   const shown = body.children.length;
   body.append(
-    ...history.slice(shown).map(({ settings, row, measured }, i) => {
+    ...history.slice(shown).map(({ settings, row }, i) => {
       const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, nameOf(settings));
       again.addEventListener('click', (e) => {
         e.preventDefault();
@@ -182,7 +183,7 @@ function showHistory() {
         [`${shown + i + 1}`, 'num'],
         [exported ? nameOf(settings) : again, 'name'],
         ...[row.loads, row.mostLoadsAtOnce, row.staleAnswers, row.waitMillis.p50, row.waitMillis.p99, row.waitMillis.max, row.redisCommands].map((value) =>
-          measured ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
+          isMeasured(row) ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
         ),
         [row.expected, 'text'],
         [row.observed, 'text'],

@@ -94,11 +94,6 @@ export class RunModel {
     return [this.progress || 'Starting Redis and the processes, if there are none yet.', 'busy'];
   }
 
-  /** Whether there are loads and waits to count: somebody has asked for a value. */
-  isMeasured() {
-    return this.questions.length > 0;
-  }
-
   /** Which bars, areas and signs occur, by the names of their keys. */
   keys() {
     const some = (list, test) => list.some(test);

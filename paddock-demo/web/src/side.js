@@ -1,5 +1,5 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
-import { captionOf, headline, titleOf } from './captions.js';
+import { captionOf, titleOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
 import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
@@ -7,8 +7,10 @@ import { SettingsForm } from './form.js';
 import { RunModel } from './model.js';
 import { fitLease, topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
+import { verdictOf } from './verdict.js';
 
 /** @import { Settings } from './experiments.js' */
+/** @import { Row } from './verdict.js' */
 
 /**
  * @typedef {object} Page What a side needs from the page around it.
@@ -207,34 +209,13 @@ export class Side {
     for (const line of lines) m.add(line);
     const [text, state] = m.status();
     this.say(text, state);
-    if (m.row) this.showVerdict(m);
+    if (m.row) this.showVerdict(m.row);
     this.page.onData();
   }
 
-  /** @param {RunModel} model */
-  showVerdict(model) {
-    const { row } = model;
-    /** @type {(label: string, value: string | number, name: string, unit?: string) => HTMLElement} */
-    const figure = (label, value, name, unit) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${value}`, unit ? ' ' : '', unit ? h('small', {}, unit) : ''));
-    const waits = row.waitMillis;
-    const { text, good } = headline(row);
-    this.verdict.replaceChildren(
-      h('p', { class: good ? 'met yes' : 'met no' }, h('b', {}, text), ' ', h('span', { class: 'observed' }, row.observed)),
-      h('p', { class: 'expected' }, h('span', {}, 'Expected: '), row.expected),
-      !model.isMeasured()
-        ? ''
-        : h(
-            'dl',
-            { class: 'figures' },
-            figure('loads', `${row.loads}`, 'loads'),
-            figure('concurrent', `${row.mostLoadsAtOnce}`, 'mostLoadsAtOnce'),
-            figure('stale', `${row.staleAnswers}`, 'staleAnswers'),
-            figure('wait p50', waits.p50, 'p50', 'ms'),
-            figure('wait p99', waits.p99, 'p99', 'ms'),
-            figure('wait max', waits.max, 'max', 'ms'),
-            figure('Redis cmds', row.redisCommands ?? '?', 'redisCommands'),
-          ),
-    );
+  /** @param {Row} row */
+  showVerdict(row) {
+    this.verdict.replaceChildren(...verdictOf(row));
     this.preview.hidden = true;
     this.verdict.hidden = false;
   }

@@ -153,6 +153,14 @@ final class LabPageIT {
     return Objects.requireNonNull(server.findRun(Objects.requireNonNull(id)));
   }
 
+  /** Presses Run A on a page whose runs are mocked. */
+  private static MockedLab startMockedA(String settings) throws Exception {
+    open(settings);
+    MockedLab lab = new MockedLab(browser);
+    click(RUN_A);
+    return lab;
+  }
+
   private static String text(String selector) throws IOException, InterruptedException {
     return String.valueOf(
         browser.evaluate("document.querySelector('" + selector + "')?.textContent"));
@@ -748,5 +756,54 @@ final class LabPageIT {
     pressEnterOn("#stop");
     awaitState("done");
     assertFocusOn("#stop");
+  }
+
+  @Test
+  void waitFigures_ofARun_sayThatTheyLeaveOutTheLoad() throws Exception {
+    startMockedA("a=paddock-failover").sendRun(MockedLab.row("paddock-failover", 2335));
+
+    for (String name : List.of("p50", "p99", "max")) {
+      assertThat(text("div:has(> [data-figure=" + name + "]) dt"))
+          .isEqualTo("wait " + name + " beyond the load");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {360, 540, 900, 1280})
+  void figures_withWaitsOfFiveDigits_keepApart(int width) throws Exception {
+    startMockedA("a=paddock-wait").sendRun(MockedLab.row("paddock-wait", 88_888));
+    browser.setViewport(width, 640, 1, false);
+
+    assertThat(
+            browser.evaluate(
+                """
+                (() => {
+                  const texts = [...document.querySelectorAll('.figures :is(dt, dd)')].map(e => {
+                    const range = document.createRange();
+                    range.selectNodeContents(e);
+                    return { e, box: range.getBoundingClientRect() };
+                  });
+                  const touch = (a, b) =>
+                    a.left < b.right + 10 && b.left < a.right + 10 && a.top < b.bottom && b.top < a.bottom;
+                  const edge = document.querySelector('.figures').getBoundingClientRect().right;
+                  return texts
+                    .filter(a => a.box.right > edge + 1
+                      || texts.some(b => a.e.parentNode !== b.e.parentNode && touch(a.box, b.box)))
+                    .map(a => a.e.textContent);
+                })()
+                """))
+        .isEqualTo(List.of());
+  }
+
+  @Test
+  void figures_ofAnAbortedRun_areLeftOut() throws Exception {
+    Map<String, Object> aborted = MockedLab.row("paddock-wait", 0);
+    aborted.putAll(Map.of("loads", 0, "mostLoadsAtOnce", 0, "met", false));
+
+    startMockedA("a=paddock-wait").sendRun(aborted);
+    awaitState("done");
+
+    assertThat(browser.evaluate("document.querySelectorAll('.figures').length")).isEqualTo(0);
+    assertThat(text("#history tr")).contains("–––––––");
   }
 }
