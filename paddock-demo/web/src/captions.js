@@ -182,6 +182,9 @@ const FREE_LOCK = {
   outcome: 'The run passes if no two loads overlap.',
 };
 
+/** The names of the two halves of a run that repeats Paddock's part with a hand-written cache. */
+export const HALVES = { paddock: 'Paddock', handWritten: 'Hand-written' };
+
 /** Workloads whose description would only repeat the captions of their experiments. */
 const SELF_EXPLANATORY = ['Faults', 'Distributed locks'];
 

@@ -1,4 +1,5 @@
 import uPlot from 'uplot';
+import { HALVES } from './captions.js';
 import { milliseconds, pack } from './model.js';
 import { SIGNS, drawSign } from './signs.js';
 
@@ -6,6 +7,8 @@ const SYNC = uPlot.sync('lab');
 const LANE = { wide: 74, slim: 34 };
 const AXIS = 30;
 const RIGHT = 36;
+/** The room above a chart for the names of a run's halves. */
+const HALVES_TOP = 18;
 
 /** The same for all charts of a run, so that their times stand below each other. */
 const leftOf = (width) => (width < 480 ? 50 : 88);
@@ -51,6 +54,26 @@ const cursor = () => ({
 
 const noLegend = { show: false };
 
+/** Draws a line where the hand-written half of a run begins, and names the half on each side of it. */
+function drawHalves(u, model) {
+  if (!model.handWrittenAt) return;
+  const { ctx, bbox } = u;
+  const dpr = devicePixelRatio;
+  const x = u.valToPos(model.time(model.handWrittenAt), 'x', true);
+  // After a zoom, only one half may be in view.
+  const divider = Math.max(bbox.left, Math.min(bbox.left + bbox.width, x));
+  ctx.save();
+  ctx.fillStyle = css('--ink');
+  ctx.font = `600 ${font()}`;
+  ctx.textBaseline = 'top';
+  if (x === divider) ctx.fillRect(x, 0, dpr, bbox.top + bbox.height);
+  ctx.textAlign = 'right';
+  if (x > bbox.left) ctx.fillText(HALVES.paddock, divider - 5 * dpr, 2 * dpr);
+  ctx.textAlign = 'left';
+  if (x < bbox.left + bbox.width) ctx.fillText(HALVES.handWritten, divider + 6 * dpr, 2 * dpr);
+  ctx.restore();
+}
+
 /** The lanes of a run. */
 export class Lanes {
   constructor(element, onReadout) {
@@ -71,9 +94,10 @@ export class Lanes {
     this.model = model;
     this.max = max;
     const lanes = model.lanes();
-    const height = lanes.reduce((sum, lane) => sum + this.laneHeight(lane), 0) + AXIS + 4;
+    const top = model.handWrittenAt ? HALVES_TOP : 4;
+    const height = lanes.reduce((sum, lane) => sum + this.laneHeight(lane), 0) + AXIS + top;
     const width = this.element.clientWidth;
-    const shape = `${lanes.map((l) => l.id)} ${css('--paper')}`;
+    const shape = `${lanes.map((l) => l.id)} ${top} ${css('--paper')}`;
     if (!this.plot || this.shape !== shape) {
       this.plot?.destroy();
       this.shape = shape;
@@ -81,13 +105,13 @@ export class Lanes {
         {
           width,
           height,
-          padding: [4, RIGHT, 0, 0],
+          padding: [top, RIGHT, 0, 0],
           legend: noLegend,
           cursor: cursor(),
           scales: { x: { time: false, range: (u, min, m) => [min ?? 0, m ?? 1] }, y: { range: [0, 1] } },
           axes: [axisX(), { show: true, size: leftOf(width), grid: { show: false }, ticks: { show: false }, values: () => [] }],
           series: [{}, { show: true, paths: () => null, points: { show: false } }],
-          hooks: { draw: [(u) => this.draw(u)], setCursor: [(u) => this.hover(u)] },
+          hooks: { draw: [(u) => this.draw(u), (u) => drawHalves(u, this.model)], setCursor: [(u) => this.hover(u)] },
         },
         [[0, max], [null, null]],
         this.element,
@@ -361,7 +385,11 @@ export function drawKey(canvas) {
   };
   if (SIGNS[key]) drawSign(ctx, key, 9, 7, 4.6, css(SIGNS[key].color), css('--paper'));
   else if (key === 'line') bar(css('--accent'), 6, 2);
-  else if (key === 'waiting') bar(css('--waiting'), 2, 10);
+  else if (key === 'paddock') bar(css('--load'), 6, 2);
+  else if (key === 'handWritten') {
+    bar(css('--ink'), 6, 2);
+    for (const x of [5, 11]) ctx.clearRect(x, 6, 2, 2);
+  } else if (key === 'waiting') bar(css('--waiting'), 2, 10);
   else if (key === 'lease') {
     bar(css('--lease'), 5, 5);
     ctx.clearRect(10, 5, 1, 5);
@@ -405,15 +433,17 @@ export class SourceChart {
     const rate = xs.map((x) => byX.get(x) ?? null);
     this.barMs = queries.width;
     const data = [xs, rate, at];
-    const paper = css('--paper');
-    if (!this.plot || this.paper !== paper) {
+    const top = model.handWrittenAt ? HALVES_TOP : 8;
+    const shape = `${top} ${css('--paper')}`;
+    if (!this.plot || this.shape !== shape) {
       this.plot?.destroy();
-      this.paper = paper;
+      this.shape = shape;
       this.plot = new uPlot(
         {
           width,
           height: 128,
-          padding: [8, 0, 0, 0],
+          padding: [top, 0, 0, 0],
+          hooks: { draw: [(u) => drawHalves(u, this.args[0])] },
           legend: noLegend,
           cursor: cursor(),
           scales: {
@@ -473,22 +503,17 @@ export class AnswerChart {
   show(model, max) {
     this.args = [model, max];
     const width = this.element.clientWidth;
-    const times = model.answerTimes();
-    const all = Math.max(times.length, model.survivingReads(), 1);
-    const xs = [0];
-    const ys = [0];
-    times.forEach((t, i) => {
-      if (t === xs[xs.length - 1]) ys[ys.length - 1] = ((i + 1) / all) * 100;
-      else {
-        xs.push(t);
-        ys.push(((i + 1) / all) * 100);
-      }
-    });
-    const far = Math.max(max, xs[xs.length - 1]);
-    if (xs[xs.length - 1] < far) {
-      xs.push(far);
-      ys.push(ys[ys.length - 1]);
-    }
+    const halves = [model.responses(false), model.responses(true)];
+    const xs = [...new Set([0, max, ...halves.flatMap((half) => half.times)])].sort((a, b) => a - b);
+    const shares = ({ times, reads }) => {
+      let answered = 0;
+      return xs.map((x) => {
+        while (times[answered] <= x) answered++;
+        return reads ? (100 * answered) / Math.max(reads, times.length) : null;
+      });
+    };
+    const data = [xs, ...halves.map(shares)];
+    const curve = { width: 2, points: { show: false }, paths: uPlot.paths.stepped({ align: 1 }) };
     const paper = css('--paper');
     if (!this.plot || this.paper !== paper) {
       this.plot?.destroy();
@@ -502,14 +527,14 @@ export class AnswerChart {
           cursor: { ...cursor(), sync: undefined },
           scales: { x: { time: false, range: (u, min, m) => [min ?? 0, m ?? 1] }, y: { range: [0, 105] } },
           axes: [axisX(), axisY(width, (u, v) => v.map((each) => `${each} %`))],
-          series: [{}, { stroke: css('--load'), width: 2, fill: css('--load-soft'), points: { show: false }, paths: uPlot.paths.stepped({ align: 1 }) }],
+          series: [{}, { ...curve, stroke: css('--load'), fill: css('--load-soft') }, { ...curve, stroke: css('--ink'), dash: [4 * devicePixelRatio, 3 * devicePixelRatio] }],
         },
-        [xs, ys],
+        data,
         this.element,
       );
     } else {
       if (this.plot.width !== width) this.plot.setSize({ width, height: 118 });
-      this.plot.setData([xs, ys]);
+      this.plot.setData(data);
     }
   }
 

@@ -47,7 +47,7 @@ function redraw() {
     const shown = together ? both : [side];
     side.draw({
       time: limit(shown.map((s) => s.model.duration())),
-      answer: limit(shown.map((s) => s.model.answerTimes().pop() ?? 0)),
+      answer: limit(shown.map((s) => s.model.slowestAnswer())),
       models: shown.map((s) => s.model),
     });
   }

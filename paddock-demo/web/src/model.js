@@ -39,6 +39,7 @@ export class RunModel {
     this.answers = [];
     this.questions = [];
     this.begunAt = 0;
+    this.handWrittenAt = 0;
     this.origin = 0;
     this.end = 0;
     this.lockMillis = 0;
@@ -117,6 +118,10 @@ export class RunModel {
   }
 
   mark(m) {
+    if (m.k === 'HandWrittenBegan') {
+      this.handWrittenAt = m.at;
+      return;
+    }
     const lane = m.p >= 0 ? `p${m.p}` : m.c;
     if (!this.laneNames.has(lane)) this.laneNames.set(lane, m.p >= 0 ? `process ${m.p}` : m.c);
     if (m.k === 'Asked') {
@@ -255,17 +260,23 @@ export class RunModel {
   }
 
   /**
-   * How many reads could have got a value: all but those that were waiting when their process was killed.
-   * @returns {number}
+   * Returns the sorted response times in ms, and how many reads could have got a value: all but
+   * those that were waiting when their process was killed. A read without a value has no time.
+   * @param {boolean} handWritten whether to count the run's hand-written half, or the rest of it
    */
-  survivingReads() {
+  responses(handWritten) {
+    const counted = (askedAt) => handWritten === (this.handWrittenAt > 0 && askedAt >= this.handWrittenAt);
     const killed = new Set(this.pauses.filter((p) => p.dead).map((p) => p.lane));
-    return this.questions.filter((q) => !killed.has(q.lane)).length + this.answers.filter((a) => killed.has(a.lane)).length;
+    const answers = this.answers.filter((a) => counted(a.since));
+    return {
+      times: answers.filter((a) => a.version).map((a) => (a.at - a.since) / MS).sort((a, b) => a - b),
+      reads: this.questions.filter((q) => counted(q.at) && !killed.has(q.lane)).length + answers.filter((a) => killed.has(a.lane)).length,
+    };
   }
 
-  /** Times from question to answer, sorted, in ms. A read that ended without a value has none. */
-  answerTimes() {
-    return this.answers.filter((a) => a.version).map((a) => (a.at - a.since) / MS).sort((a, b) => a - b);
+  /** The longest response time, in ms. */
+  slowestAnswer() {
+    return Math.max(...[false, true].map((handWritten) => this.responses(handWritten).times.at(-1) ?? 0));
   }
 
   counts() {

@@ -1,5 +1,5 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
-import { captionOf, titleOf } from './captions.js';
+import { HALVES, captionOf, titleOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
 import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
@@ -99,13 +99,14 @@ export class Side {
       this.marksTable,
     );
     this.lanesChart = chart('lanes', 'What happened in each process', [], this.lanesElement);
+    this.answersChart = chart('answers', 'Callers answered, by response time', [], this.answersElement);
     this.charts = h(
       'div',
       { class: 'charts', hidden: true },
       this.lanesChart,
       this.readout,
       chart('source', 'Queries to the source', [key('load', 'started per second'), key('line', 'concurrent')], this.sourceElement),
-      chart('answers', 'Callers answered, by response time', [], this.answersElement),
+      this.answersChart,
       this.details,
     );
     this.element = h(
@@ -234,6 +235,8 @@ export class Side {
       this.keys = `${keys}`;
       present(this.lanesChart.querySelector('.keys')).replaceChildren(...keys.map((name) => key(name, labelOf(name))));
     }
+    const halves = this.model.handWrittenAt ? Object.entries(HALVES) : [];
+    present(this.answersChart.querySelector('.keys')).replaceChildren(...halves.map(([name, label]) => key(name, label)));
     if (loads) {
       this.source.show(this.model, max.time, max.models);
       this.answers.show(this.model, max.answer);

@@ -1,5 +1,5 @@
 // The verdict of a run, with its figures.
-import { headline } from './captions.js';
+import { HALVES, headline } from './captions.js';
 import { h } from './dom.js';
 
 /**
@@ -11,7 +11,7 @@ import { h } from './dom.js';
  * @property {?number} redisCommands
  */
 
-/** @typedef {Figures & {name: string, met: boolean, expected: string, observed: string}} Row */
+/** @typedef {Figures & {name: string, met: boolean, expected: string, observed: string, handWritten?: Figures}} Row */
 
 /**
  * Whether a run has figures. A lock experiment and an aborted run report only zeros.
@@ -49,5 +49,6 @@ export function verdictOf(row) {
     h('p', { class: 'expected' }, 'Expected: ', row.expected),
   ];
   if (!isMeasured(row)) return verdict;
-  return [...verdict, figures(row)];
+  if (!row.handWritten) return [...verdict, figures(row)];
+  return [...verdict, h('h3', {}, HALVES.paddock), figures(row), h('h3', {}, HALVES.handWritten), figures(row.handWritten)];
 }

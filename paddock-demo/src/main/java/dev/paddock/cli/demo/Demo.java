@@ -240,7 +240,8 @@ final class Demo implements AutoCloseable {
         experiment.expectedOutcome(settings),
         observed,
         runResult.verdict().met(),
-        runResult.coldStart());
+        runResult.coldStart(),
+        runResult.handWritten());
   }
 
   /**

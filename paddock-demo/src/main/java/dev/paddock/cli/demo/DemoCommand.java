@@ -52,6 +52,7 @@ import picocli.CommandLine.Spec;
       "                   nearest-rank percentiles; without a value, the whole wait",
       "  redisCommands    client commands on the experiment's keys, counted by MONITOR",
       "                   and excluding those inside scripts; null if MONITOR fails",
+      "  handWritten      only in paddock-invalidated: the same for cache-aside",
       "  coldStart        only in cold-start experiments, which count no commands:",
       "    loadsPerSecond, throughputPercent  from the first load to the last",
       "    leastSharePercent  the fewest loads of a process, against an equal share",

@@ -6,6 +6,7 @@ package dev.paddock.cli.demo;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.paddock.cli.demo.experiments.ColdStartStats;
+import dev.paddock.cli.demo.experiments.HandWrittenFigures;
 import dev.paddock.cli.demo.measurement.WaitPercentiles;
 import org.jspecify.annotations.Nullable;
 
@@ -27,4 +28,5 @@ record Row(
     String expected,
     String observed,
     boolean met,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ColdStartStats coldStart) {}
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable ColdStartStats coldStart,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable HandWrittenFigures handWritten) {}

@@ -25,6 +25,7 @@ final class JsonReportTest {
         "1 load",
         "1 load",
         met,
+        null,
         null);
   }
 

@@ -36,6 +36,7 @@ final class TableTest {
         "about as many loads as callers: 160 or more",
         "198 loads for 200 callers",
         met,
+        null,
         null);
   }
 
@@ -83,7 +84,8 @@ final class TableTest {
                         new Settings(8, 200, 5000, 3750, 1, null, Topology.STANDALONE, 0)),
                     "after 60 s: still no " + "x".repeat(200),
                     true,
-                    experiment instanceof ColdStart ? SLOW : null))
+                    experiment instanceof ColdStart ? SLOW : null,
+                    null))
             .toArray(Row[]::new);
     assertThat((draw(rows) + draw(true, rows)).lines())
         .allSatisfy(line -> assertThat(line).hasSizeLessThan(101));
@@ -139,7 +141,8 @@ final class TableTest {
             "",
             "",
             true,
-            SLOW);
+            SLOW,
+            null);
     assertThat(draw(row))
         .containsPattern("\ncold-start +8 +4000 +16 +600 \\(75 %\\) +91 % +3 +- slow\n")
         .contains("A load takes 20 ms", "MISSED by cold-start with 8 processes: 80 % of the 800")
@@ -163,6 +166,7 @@ final class TableTest {
             "expected",
             "observed",
             true,
+            null,
             null);
     assertThat(draw(unknown)).containsPattern("1041 +\\?  yes");
   }

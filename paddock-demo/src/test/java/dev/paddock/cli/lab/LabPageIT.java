@@ -166,6 +166,14 @@ final class LabPageIT {
         browser.evaluate("document.querySelector('" + selector + "')?.textContent"));
   }
 
+  /** Collects the text that is drawn from now on in the page's variable {@code written}. */
+  private static void recordCanvasText() throws IOException, InterruptedException {
+    browser.evaluate(
+        "window.written = []; const write = CanvasRenderingContext2D.prototype.fillText;"
+            + " CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {"
+            + " written.push(text); write.call(this, text, x, y); }; 1");
+  }
+
   private static boolean showsPreview() throws IOException, InterruptedException {
     return Boolean.TRUE.equals(
         browser.evaluate("document.querySelector('#side-a .preview').offsetHeight > 0"));
@@ -280,6 +288,12 @@ final class LabPageIT {
     for (String name : List.of("p50", "p99", "max")) {
       assertThat(text("[data-figure=" + name + "]")).isEqualTo(waits.get(name) + " ms");
     }
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('[data-figure=loads]')]"
+                    + ".reduce((sum, e) => sum + Number(e.textContent), 0)"))
+        .as("the figures count every load that the charts draw")
+        .isEqualTo((int) told(marks(run), "LoadBegan"));
     if (run.plan().experiment().equals("free")) {
       assertThat(text("#history tr:last-child td.name"))
           .startsWith(text("#strategy-a option:checked"))
@@ -487,10 +501,7 @@ final class LabPageIT {
     Run run = runA("a=paddock-invalidated" + SMALL);
     Object counts = browser.evaluate("paddockLab.counts('a')");
     String html = (String) browser.evaluate("paddockLab.exportHtml()");
-    browser.evaluate(
-        "window.written = []; const write = CanvasRenderingContext2D.prototype.fillText;"
-            + " CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {"
-            + " written.push(text); write.call(this, text, x, y); }; 1");
+    recordCanvasText();
     String png = (String) browser.evaluate("paddockLab.exportPngData()");
     assertThat((List<?>) browser.evaluate("written"))
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
@@ -805,5 +816,24 @@ final class LabPageIT {
 
     assertThat(browser.evaluate("document.querySelectorAll('.figures').length")).isEqualTo(0);
     assertThat(text("#history tr")).contains("–––––––");
+  }
+
+  @Test
+  void invalidatedExperiment_handWrittenHalf_hasItsOwnLabelAndFigures() throws Exception {
+    open("a=paddock-invalidated" + SMALL);
+    recordCanvasText();
+
+    assertFigures(runA());
+
+    assertThat(text(".verdict h3:first-of-type")).isEqualTo("Paddock");
+    assertThat(text(".verdict h3:last-of-type")).isEqualTo("Hand-written");
+    assertThat(text(".figures:last-child [data-figure=loads]")).isEqualTo("2");
+    assertThat(text(".observed"))
+        .contains("DEL: " + text(".figures:last-child [data-figure=staleAnswers]") + " old of 20");
+    assertThat(text(".answers-chart .keys")).isEqualTo("PaddockHand-written");
+    assertThat(browser.evaluate("paddockLab.sides.a.answers.plot.data.slice(1).map(y => y.at(-1))"))
+        .isEqualTo(List.of(100, 100));
+    assertThat(browser.evaluate("['Paddock', 'Hand-written'].every(t => written.includes(t))"))
+        .isEqualTo(true);
   }
 }

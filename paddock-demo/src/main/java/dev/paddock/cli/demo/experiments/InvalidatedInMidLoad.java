@@ -8,6 +8,7 @@ import dev.paddock.cli.demo.coordinator.ExperimentContext;
 import dev.paddock.cli.demo.coordinator.Round;
 import dev.paddock.cli.demo.measurement.Load;
 import dev.paddock.cli.demo.measurement.Statistics;
+import dev.paddock.cli.demo.measurement.WaitPercentiles;
 import dev.paddock.cli.demo.protocol.WorkerMessage;
 import dev.paddock.cli.demo.setup.CacheSpec;
 import dev.paddock.cli.demo.setup.Settings;
@@ -71,28 +72,40 @@ final class InvalidatedInMidLoad implements Experiment {
 
     CacheSpec recipe = context.cacheSpec(name() + "-recipe");
     List<WorkerMessage.ReadResult> recipeAnswers = runRecipe(context, recipe);
-    return RunResult.of(
-        loads,
-        readResults,
-        outdated,
-        commands,
-        Math.max(result.longestStallMillis(), after.longestStallMillis()),
-        Verdicts.paddockInvalidated(
-            outdated,
-            readResults.size(),
+    List<Load> recipeLoads = context.loads(recipe);
+    HandWrittenFigures handWritten =
+        new HandWrittenFigures(
+            recipeLoads.size(),
+            Statistics.peakConcurrency(recipeLoads),
             Statistics.countOutdated(recipeAnswers, context.invalidations(recipe)),
-            recipeAnswers.size(),
-            fills));
+            WaitPercentiles.of(recipeAnswers, recipeLoads),
+            context.commandCount());
+    return RunResult.of(
+            loads,
+            readResults,
+            outdated,
+            commands,
+            Math.max(result.longestStallMillis(), after.longestStallMillis()),
+            Verdicts.paddockInvalidated(
+                outdated,
+                readResults.size(),
+                handWritten.staleAnswers(),
+                recipeAnswers.size(),
+                fills))
+        .with(handWritten);
   }
 
   private static List<WorkerMessage.ReadResult> runRecipe(ExperimentContext context, CacheSpec spec)
       throws InterruptedException {
     context.blockLoads();
+    context.startCountingCommands();
+    context.addToTimeline("", "HandWrittenBegan", null);
     Round before = context.readOnce(Strategy.IN_PROCESS, spec);
     context.awaitLoadStart(spec, context.settings().processes());
     context.invalidate(0, Strategy.IN_PROCESS, spec);
     context.unblockLoads();
-    before.await();
-    return context.readOnce(Strategy.IN_PROCESS, spec).await().readResults();
+    List<WorkerMessage.ReadResult> readResults = new ArrayList<>(before.await().readResults());
+    readResults.addAll(context.readOnce(Strategy.IN_PROCESS, spec).await().readResults());
+    return readResults;
   }
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param longestStallMillis the longest time that a worker could not reach Redis or was otherwise
  *     delayed, by a late start or a slot migration
  * @param coldStart null except in cold-start experiments
+ * @param handWritten null unless the experiment also ran a hand-written cache
  */
 public record RunResult(
     int loads,
@@ -29,7 +30,8 @@ public record RunResult(
     @Nullable Long redisCommands,
     long longestStallMillis,
     Verdict verdict,
-    @Nullable ColdStartStats coldStart) {
+    @Nullable ColdStartStats coldStart,
+    @Nullable HandWrittenFigures handWritten) {
 
   static RunResult of(
       List<Load> loads,
@@ -46,12 +48,13 @@ public record RunResult(
         redisCommands,
         longestStallMillis,
         verdict,
+        null,
         null);
   }
 
   public static RunResult aborted(String why) {
     return new RunResult(
-        0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, new Verdict(false, why), null);
+        0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, new Verdict(false, why), null, null);
   }
 
   public RunResult with(String remark) {
@@ -64,7 +67,8 @@ public record RunResult(
         longestStallMillis,
         new Verdict(
             verdict.met(), verdict.explainedByStall(), verdict.observed() + " (" + remark + ")"),
-        coldStart);
+        coldStart,
+        handWritten);
   }
 
   RunResult with(ColdStartStats stats) {
@@ -76,6 +80,20 @@ public record RunResult(
         redisCommands,
         longestStallMillis,
         verdict,
-        stats);
+        stats,
+        handWritten);
+  }
+
+  RunResult with(HandWrittenFigures figures) {
+    return new RunResult(
+        loads,
+        peakConcurrency,
+        staleAnswers,
+        waits,
+        redisCommands,
+        longestStallMillis,
+        verdict,
+        coldStart,
+        figures);
   }
 }

@@ -128,7 +128,7 @@ final class TwoHolders implements Experiment {
 
   /** Returns the result of a lock experiment, which has no loads or reads to count. */
   static RunResult toResult(Verdict verdict) {
-    return new RunResult(0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, verdict, null);
+    return new RunResult(0, 0, 0, new WaitPercentiles(0, 0, 0), null, 0, verdict, null, null);
   }
 
   /** The protected resource: a Redis server with one fenced and one unfenced key. */
