@@ -9,7 +9,8 @@
 /**
  * Each experiment also has a title, and words for a run that went as expected: `problem` if the
  * experiment shows what goes wrong, or else `success`. `{loads}` stands for the number of loads.
- * @type {Record<string, Caption & {title: string, problem?: string, success?: string}>}
+ * A custom run is held to a rule that it may well break, so it has words for that too: `failure`.
+ * @type {Record<string, Caption & {title: string, problem?: string, success?: string, failure?: string}>}
  */
 export const CAPTIONS = {
   unprotected: {
@@ -171,8 +172,9 @@ export const CAPTIONS = {
   free: {
     title: 'Choose your own',
     setup: 'Choose how the callers read one key, and which fault happens during its load.',
-    outcome: 'The run passes if one load serves every surviving caller and no value is too old. A fault may cost extra loads.',
+    outcome: 'The run passes if one load gives every surviving caller a value, and nobody gets one that was already invalidated. A fault may cost extra loads.',
     success: '{loads}: the run passed',
+    failure: 'The run did not pass',
   },
 };
 
@@ -180,6 +182,18 @@ export const CAPTIONS = {
 const FREE_LOCK = {
   setup: 'Choose how the lock is released, and which fault happens during a load.',
   outcome: 'The run passes if no two loads overlap.',
+};
+
+/**
+ * Why a custom run with this strategy or wait policy is likely not to pass.
+ * @type {Record<string, string>}
+ */
+const WARNINGS = {
+  unprotected: 'Without protection it should not pass, because each caller that misses loads.',
+  'in-process': 'Without a fault it should not pass, because each process loads.',
+  'check-then-set': 'It should not pass, because several callers take this lock at the same time.',
+  recipe: 'If the lock expires during the load, another caller loads too.',
+  'give-up': 'A caller that waits longer than the lease gets no value, and then the run does not pass.',
 };
 
 /** The names of the two halves of a run that repeats Paddock's part with a hand-written cache. */
@@ -197,22 +211,24 @@ export const titleOf = (experiment) => CAPTIONS[experiment].title;
  * @returns {{text: string, good: boolean}}
  */
 export function headline(row) {
-  if (!row.met) return { text: '✗ Not as expected', good: false };
-  const { problem, success } = CAPTIONS[row.name];
+  const { problem, success, failure = 'Not as expected' } = CAPTIONS[row.name];
+  if (!row.met) return { text: `✗ ${failure}`, good: false };
   const text = `${problem ?? success}`.replace('{loads}', row.loads === 1 ? '1 load' : `${row.loads} loads`);
   return { text: row.coldStart?.missedTarget ? `${text}; timing target missed` : text, good: !problem };
 }
 
 /**
  * Returns the caption for some settings, introduced by their workload.
- * @param {{experiment: string, strategy: string}} settings
+ * @param {{experiment: string, strategy: string, waiting?: string}} settings
  * @param {{name: string, workload: string, workloadDescription?: string}[]} experiments
  * @returns {Caption}
  */
 export function captionOf(settings, experiments) {
   // A free run of a bare lock has the workload of token-release, not that of the other strategies.
   const bareLock = settings.experiment === 'free' && settings.strategy === 'lock';
-  const { setup, outcome } = bareLock ? FREE_LOCK : CAPTIONS[settings.experiment];
+  const { setup, outcome: rule } = bareLock ? FREE_LOCK : CAPTIONS[settings.experiment];
+  const warning = settings.experiment === 'free' && WARNINGS[settings.strategy === 'paddock' ? `${settings.waiting}` : settings.strategy];
+  const outcome = warning ? `${rule} ${warning}` : rule;
   const experiment = experiments.find((e) => e.name === (bareLock ? 'token-release' : settings.experiment));
   if (!experiment?.workloadDescription || SELF_EXPLANATORY.includes(experiment.workload)) return { setup, outcome };
   return { setup: `${experiment.workloadDescription} ${setup}`, outcome };

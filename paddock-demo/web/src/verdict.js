@@ -46,7 +46,7 @@ export function verdictOf(row) {
   const { text, good } = headline(row);
   const verdict = [
     h('p', { class: good ? 'met yes' : 'met no' }, h('b', {}, text), ' ', h('span', { class: 'observed' }, row.observed)),
-    h('p', { class: 'expected' }, 'Expected: ', row.expected),
+    h('p', { class: 'expected' }, row.name === 'free' ? 'To pass: ' : 'Expected: ', row.expected),
   ];
   if (!isMeasured(row)) return verdict;
   if (!row.handWritten) return [...verdict, figures(row)];

@@ -225,12 +225,14 @@ final class LabPageIT {
     Map<?, ?> row = row(run);
     assertThat(showsPreview()).isFalse();
     assertThat(text("#side-a .observed")).isEqualTo(row.get("observed"));
-    assertThat(text("#side-a .expected")).isEqualTo("Expected: " + row.get("expected"));
+    boolean custom = run.plan().experiment().equals("free");
+    assertThat(text("#side-a .expected"))
+        .isEqualTo((custom ? "To pass: " : "Expected: ") + row.get("expected"));
     boolean slow =
         row.get("coldStart") instanceof Map<?, ?> cold && cold.get("missedTarget") != null;
     boolean met = Boolean.TRUE.equals(row.get("met"));
     String headline = text("#side-a .met b");
-    assertThat(headline.equals("✗ Not as expected")).as(headline).isEqualTo(!met);
+    assertThat(headline.equals(custom ? "✗ The run did not pass" : "✗ Not as expected")).as(headline).isEqualTo(!met);
     assertThat(headline.endsWith("; timing target missed")).as(headline).isEqualTo(met && slow);
     if (met && headline.matches("\\d.*")) {
       assertThat(headline).startsWith(row.get("loads") + " load");
@@ -835,5 +837,20 @@ final class LabPageIT {
         .isEqualTo(List.of(100, 100));
     assertThat(browser.evaluate("['Paddock', 'Hand-written'].every(t => written.includes(t))"))
         .isEqualTo(true);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "sa=unprotected&la=300, it should not pass, 10 of 10 answered",
+    "wa=give-up&la=1000&ea=150, the run does not pass, given a retry time"
+  })
+  void customRun_thatBreaksTheRule_doesNotPassAsItsPreviewSaid(
+      String choice, String warning, String observed) throws Exception {
+    Run run = runA("a=free&pa=2&ca=5&" + choice);
+
+    assertThat(text("#side-a .met.no b")).isEqualTo("✗ The run did not pass");
+    assertThat(text("#side-a .observed")).contains(observed);
+    assertThat(text("#side-a .outcome")).contains(warning);
+    assertPageShows(run);
   }
 }

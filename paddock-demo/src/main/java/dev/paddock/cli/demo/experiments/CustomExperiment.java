@@ -104,9 +104,7 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
     return isLockOnly()
         ? "lock contention, no cache: 1 load at a time"
         : (loads == 1 ? "1 load" : loads + " loads at most")
-            + " for all callers; each answered"
-            + (strategy == Strategy.PADDOCK_SHORT_WAIT ? ", or given a retry time" : "")
-            + "; none too old";
+            + " for all callers; each answered; none too old";
   }
 
   @Override

@@ -326,7 +326,7 @@ public final class Verdicts {
    * Checks a {@link CustomExperiment}.
    *
    * @param allowed the maximum number of loads
-   * @param retryLater the name of the only acceptable exception, which tells callers when to retry
+   * @param retryLater the name of the exception that tells callers when to retry
    * @param outdated the number of reads that returned an invalidated value
    */
   static Verdict customExperiment(
@@ -337,8 +337,7 @@ public final class Verdicts {
       int outdated) {
     int answered = Statistics.countWithValue(readResults);
     int later = (int) readResults.stream().filter(a -> retryLater.equals(a.error())).count();
-    boolean safe =
-        answered + later == readResults.size() && !readResults.isEmpty() && outdated == 0;
+    boolean safe = answered == readResults.size() && !readResults.isEmpty() && outdated == 0;
     return new Verdict(
         loads <= allowed && safe,
         loads > allowed && safe,
