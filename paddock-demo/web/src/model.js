@@ -61,6 +61,7 @@ export class RunModel {
         this.mark(line);
         return;
       case 'progress':
+        this.state = 'waiting';
         this.progress = line.text;
         return;
       case 'row':
@@ -92,7 +93,7 @@ export class RunModel {
     if (this.error) return [`Failed: ${this.error}`, 'failed'];
     if (this.state === 'done') return [`Done in ${milliseconds(this.duration())}.${this.cut ? ' The event limit was reached; later events are not shown.' : ''}`, 'done'];
     if (this.state === 'running') return [`Running${this.attempts > 1 ? `, attempt ${this.attempts}: a process stalled in the previous one` : ''}…`, 'busy'];
-    return [this.progress || 'Starting Redis and the processes, if there are none yet.', 'busy'];
+    return [this.progress || 'Preparing the run.', 'busy'];
   }
 
   /** Which bars, areas and signs occur, by the names of their keys. */

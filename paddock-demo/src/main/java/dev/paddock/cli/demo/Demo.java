@@ -43,6 +43,9 @@ final class Demo implements AutoCloseable {
   /** The timeline event that starts a run. The lab (the web UI) discards earlier events. */
   static final String RUN_STARTED = "Begun";
 
+  /** The timeline event for a step that prepares a run. The lab shows its detail as the status. */
+  static final String STEP = "Step";
+
   private static final int MAX_RUN_ATTEMPTS = 5;
 
   private volatile Settings settings;
@@ -107,15 +110,21 @@ final class Demo implements AutoCloseable {
 
   private LocalServers startServers(boolean adjustableClock) {
     Topology topology = settings.topology();
-    progress.println(
+    String step =
         topology == Topology.STANDALONE
             ? "Starting Redis."
-            : "Starting Redis: " + topology.description() + ".");
+            : "Starting Redis: " + topology.description() + ".";
+    progress.println(step);
+    reportStep(step);
     try {
       return adjustableClock ? LocalServers.startWithClock() : LocalServers.start(topology);
     } catch (DemoException e) {
       throw new DemoException("Redis can't be started: " + e.getMessage(), e);
     }
+  }
+
+  private void reportStep(String text) {
+    journal.addToTimeline(Journal.COORDINATOR, "", STEP, text);
   }
 
   private <T extends AutoCloseable> T closeLater(T resource) {
@@ -295,10 +304,13 @@ final class Demo implements AutoCloseable {
   }
 
   private void startMissingWorkers() throws IOException, InterruptedException {
-    journal.reset("process startup", STARTUP_TIMEOUT);
-    if (pool.growTo(settings.processes()).isEmpty()) {
+    List<Integer> missing = pool.missing(settings.processes());
+    if (missing.isEmpty()) {
       return;
     }
+    reportStep("Starting the processes.");
+    journal.reset("process startup", STARTUP_TIMEOUT);
+    pool.startAll(missing);
     ExperimentContext context =
         new ExperimentContext(
             settings,
@@ -309,6 +321,7 @@ final class Demo implements AutoCloseable {
             prefix,
             null,
             "-" + WallClock.nowMicros());
+    reportStep("Warming up the processes.");
     journal.startPhase("the warm-up", STARTUP_TIMEOUT);
     context.warmUp(warmUps);
   }

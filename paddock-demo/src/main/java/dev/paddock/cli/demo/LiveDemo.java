@@ -18,7 +18,6 @@ import dev.paddock.cli.demo.setup.Strategy;
 import dev.paddock.cli.demo.setup.Topology;
 import dev.paddock.cli.process.Json;
 import io.lettuce.core.RedisException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
@@ -37,14 +36,14 @@ import org.jspecify.annotations.Nullable;
  *       coordinator, in lane {@code c}). It lasted from {@code since} to {@code at}, in epoch
  *       microseconds. {@code v} identifies the load, and {@code d} gives details.
  *   <li>{@code row}: the result, in the format of {@code demo --json}.
- *   <li>{@code progress}, {@code error}: a message for the user.
+ *   <li>{@code progress}: the step that now prepares the run, or its next attempt.
+ *   <li>{@code error}: why the run failed.
  * </ul>
  *
  * <p>The next run reuses the servers and workers if it needs the same kind of servers. Not
  * thread-safe.
  */
 public final class LiveDemo implements AutoCloseable {
-  private final PrintStream progress = new PrintStream(new ProgressStream(), true, UTF_8);
   private final Object listenerLock = new Object();
   private @Nullable Consumer<LiveEvent> currentListener;
   private boolean runStarted;
@@ -118,12 +117,16 @@ public final class LiveDemo implements AutoCloseable {
     if (demo != null && topology == settings.topology() && adjustableClock == plan.movesClock()) {
       return demo;
     }
-    close();
+    if (demo != null) {
+      emitStep("Stopping the servers of the previous run.");
+      close();
+    }
     Demo opened =
         new Demo(
             settings,
             DemoCommand.timeout(settings),
-            progress,
+            // Discard the text for a terminal. The lab gets its steps through the journal.
+            new PrintStream(OutputStream.nullOutputStream(), false, UTF_8),
             new Journal(this::onEntry),
             plan.movesClock());
     demo = opened;
@@ -145,6 +148,8 @@ public final class LiveDemo implements AutoCloseable {
     if (message instanceof WorkerMessage.TimelineEvent mark) {
       if (mark.kind().equals(Demo.RUN_STARTED)) {
         emitRunStarted(mark.atMicros());
+      } else if (mark.kind().equals(Demo.STEP)) {
+        emitStep(String.valueOf(mark.detail()));
       } else {
         emitIfStarted(
             new EventLine(
@@ -190,6 +195,14 @@ public final class LiveDemo implements AutoCloseable {
               done.beganMicros(),
               0,
               null));
+    }
+  }
+
+  private void emitStep(String text) {
+    synchronized (listenerLock) {
+      // Keep the warm-up before a retry off the timeline.
+      runStarted = false;
+      emit(new LiveEvent.Message("progress", text));
     }
   }
 
@@ -242,21 +255,4 @@ public final class LiveDemo implements AutoCloseable {
   private record EventLine(
       String t, int p, String c, String k, long at, long since, long v, @Nullable String d)
       implements LiveEvent {}
-
-  private final class ProgressStream extends OutputStream {
-    private final ByteArrayOutputStream line = new ByteArrayOutputStream();
-
-    @Override
-    public void write(int b) {
-      if (b == '\n') {
-        String text = line.toString(UTF_8).strip();
-        line.reset();
-        if (!text.isEmpty()) {
-          emit(new LiveEvent.Message("progress", text));
-        }
-      } else {
-        line.write(b);
-      }
-    }
-  }
 }

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.demo.LiveDemo;
 import dev.paddock.cli.demo.LivePlan;
+import dev.paddock.cli.demo.setup.Topology;
 import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
 import java.awt.image.BufferedImage;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -852,5 +854,76 @@ final class LabPageIT {
     assertThat(text("#side-a .observed")).contains(observed);
     assertThat(text("#side-a .outcome")).contains(warning);
     assertPageShows(run);
+  }
+
+  @Test
+  void status_beforeAndBetweenAttempts_namesTheCurrentStep() throws Exception {
+    MockedLab lab = startMockedA("a=paddock-killed");
+
+    lab.send(List.of());
+    assertThat(text("#side-a .status")).isEqualTo("Preparing the run.");
+    lab.send(List.of(MockedLab.BEGUN, MockedLab.progress("Starting the processes.")));
+    assertThat(text("#side-a .status")).isEqualTo("Starting the processes.");
+    lab.send(List.of(MockedLab.BEGUN));
+    assertThat(text("#side-a .status")).startsWith("Running, attempt 2");
+  }
+
+  @Tag("full")
+  @Test
+  void status_ofARunAfterOneThatWasRetried_namesOnlyItsOwnSteps() throws Exception {
+    List<ProcessHandle> older = ProcessHandle.current().children().toList();
+    try (LabServer fresh = new LabServer(0)) {
+      browser.open(fresh.uri() + "#a=paddock-wait&pa=2&ca=5&la=4000&ea=1000");
+      awaitState("ready");
+      click(RUN_A);
+      browser.awaitTrue("paddockLab.counts('a').loads > 0", LIMIT);
+      Object lane = browser.evaluate("paddockLab.sides.a.model.loadList[0].lane");
+      ProcessHandle loader =
+          ProcessHandle.current()
+              .children()
+              .filter(child -> !older.contains(child))
+              .filter(child -> child.info().command().orElse("").endsWith("java"))
+              .sorted(Comparator.comparingLong(ProcessHandle::pid))
+              .toList()
+              .get("p0".equals(lane) ? 0 : 1);
+      signal("STOP", loader);
+      try {
+        browser.awaitTrue("paddockLab.counts('a').loads > 1", LIMIT);
+      } finally {
+        signal("CONT", loader);
+      }
+      awaitState("done");
+      assertThat(text("#side-a .observed")).contains("the machine was too busy");
+
+      choose("topology", "replicas");
+      // Record every step, although the page shows only the last of those that arrive together.
+      browser.evaluate(
+          """
+          window.shown = new Set();
+          const take = paddockLab.sides.a.take.bind(paddockLab.sides.a);
+          paddockLab.sides.a.take = lines => lines.forEach(line => {
+            take([line]);
+            shown.add(document.querySelector('#side-a .status').textContent);
+          });
+          true
+          """);
+      click(RUN_A);
+      browser.awaitTrue("shown.has('Running…')", LIMIT);
+
+      assertThat(browser.evaluate("[...shown].slice(0, 5)"))
+          .isEqualTo(
+              List.of(
+                  "Stopping the servers of the previous run.",
+                  "Starting Redis: " + Topology.REPLICAS.description() + ".",
+                  "Starting the processes.",
+                  "Warming up the processes.",
+                  "Running…"));
+    }
+    awaitState("done");
+  }
+
+  private static void signal(String name, ProcessHandle process) throws Exception {
+    String command = "kill -" + name + " " + process.pid();
+    assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
   }
 }

@@ -10,9 +10,9 @@ import dev.paddock.cli.demo.protocol.WorkerMessage;
 import dev.paddock.cli.demo.setup.DemoException;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 
 /** The worker processes. They are reused across experiments, and replaced when killed. */
 public final class WorkerPool implements AutoCloseable {
@@ -34,25 +34,29 @@ public final class WorkerPool implements AutoCloseable {
     this.redisPids = redisPids;
   }
 
-  /** Starts any missing or dead workers, waits until they are ready, and returns the new ones. */
-  public List<WorkerProcess> growTo(int processes) throws IOException, InterruptedException {
-    List<WorkerProcess> started = new ArrayList<>();
-    for (int i = 0; i < processes; i++) {
-      if (i == workers.size() || !workers.get(i).isAlive()) {
-        started.add(start(i));
-      }
+  /** Returns the numbers below {@code processes} that have no living worker, in order. */
+  public List<Integer> missing(int processes) {
+    return IntStream.range(0, processes)
+        .filter(i -> i >= workers.size() || !workers.get(i).isAlive())
+        .boxed()
+        .toList();
+  }
+
+  /** Starts the {@link #missing} workers, and waits until they are ready. */
+  public void startAll(List<Integer> numbers) throws IOException, InterruptedException {
+    for (int number : numbers) {
+      start(number);
     }
     journal.await(
         "ready signal from all new processes",
         entries ->
             entries.stream().filter(entry -> entry.message() instanceof WorkerMessage.Ready).count()
-                    >= started.size()
+                    >= numbers.size()
                 ? Boolean.TRUE
                 : null);
-    return started;
   }
 
-  private WorkerProcess start(int number) throws IOException {
+  private void start(int number) throws IOException {
     synchronized (startLock) {
       if (shutDown) {
         throw new DemoException("the processes have been stopped");
@@ -67,7 +71,6 @@ public final class WorkerPool implements AutoCloseable {
       } else {
         workers.set(number, worker);
       }
-      return worker;
     }
   }
 
