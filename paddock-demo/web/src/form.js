@@ -2,7 +2,7 @@
 import { titleOf } from './captions.js';
 import { h, present, setUnavailable } from './dom.js';
 import { applicable, experimentOf, experiments } from './experiments.js';
-import { CHOICES, leaseRange, topologiesOf } from './settings.js';
+import { CHOICES, conflictOf, leaseRange, topologiesOf } from './settings.js';
 
 /** @import { Settings } from './experiments.js' */
 
@@ -87,7 +87,8 @@ export class SettingsForm {
       this.controls[name].value = `${s[name]}`;
       present(this.controls[name].closest('label')).hidden = !applies[name];
     }
-    const { leaseMillis, topology } = this.controls;
+    const { fault, leaseMillis, topology } = this.controls;
+    fault.setCustomValidity(conflictOf(s));
     const [min, max] = leaseRange(s);
     leaseMillis.setAttribute('min', `${min}`);
     leaseMillis.setAttribute('max', `${max}`);

@@ -130,6 +130,16 @@ export function fromFragment(text, defaults, experiments) {
 export const hasRelease = (settings) => settings.strategy === 'lock' || settings.strategy === 'recipe';
 
 /**
+ * Returns why the chosen fault and strategy cannot run together, or an empty string if they can.
+ * @param {{experiment: string, strategy: string, fault: string}} settings
+ * @returns {string}
+ */
+export function conflictOf({ experiment, strategy, fault }) {
+  if (experiment !== 'free' || fault !== 'failover' || strategy === 'paddock') return '';
+  return `The fault “${CHOICES.fault.failover}” needs the strategy “${CHOICES.strategy.paddock}”, because the other strategies would keep waiting for the dead server.`;
+}
+
+/**
  * Returns the shortest and the longest lease that the server accepts.
  * @param {{experiment: string, loadMillis: number}} settings
  * @returns {[min: number, max: number]}

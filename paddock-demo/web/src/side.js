@@ -5,7 +5,7 @@ import { h, present } from './dom.js';
 import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
 import { RunModel } from './model.js';
-import { fitLease, topologiesOf } from './settings.js';
+import { conflictOf, fitLease, topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
 import { verdictOf } from './verdict.js';
 
@@ -78,7 +78,7 @@ export class Side {
     // A number changes only when it loses the focus. To clear then would move the page under a click.
     this.form?.element.addEventListener('input', () => this.clear());
     this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
-    this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' }, page.readOnly ? '' : 'Not run yet.');
+    this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' });
     this.preview = h('div', { class: 'preview', hidden: page.readOnly });
     this.verdict = h('div', { class: 'verdict', hidden: true });
     this.lanesElement = h('div', {
@@ -125,6 +125,7 @@ export class Side {
     this.source = new SourceChart(this.sourceElement);
     this.answers = new AnswerChart(this.answersElement);
     this.sync();
+    if (!page.readOnly) this.clear();
   }
 
   /** Returns whether the settings are valid, and points the user to one that is not. */
@@ -176,7 +177,9 @@ export class Side {
   /** Discards the result, which belongs to other settings. */
   clear() {
     this.reset(null);
-    this.say('Not run yet.');
+    const conflict = conflictOf(this.settings);
+    if (conflict) this.say(conflict, 'failed');
+    else this.say('Not run yet.');
   }
 
   /** Clears the panel for a new run. */

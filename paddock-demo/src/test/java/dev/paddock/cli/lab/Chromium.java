@@ -272,10 +272,6 @@ final class Chromium implements AutoCloseable {
     return List.copyOf(pageErrors);
   }
 
-  void clearPageErrors() {
-    pageErrors.clear();
-  }
-
   @Override
   public void close() throws IOException {
     socket.abort();

@@ -460,16 +460,20 @@ final class LabPageIT {
     assertThat(text("#side-b .status")).isEqualTo("Not run.");
   }
 
-  @Tag("full")
   @Test
-  void page_invalidRunSettings_showsTheReason() throws Exception {
-    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+  void killTheMaster_withoutPaddock_isRefusedInTheWordsOfTheForm() throws Exception {
+    open("a=free&sa=lock" + SMALL);
+    choose("fault", "failover");
+
     click(RUN_A);
-    awaitState("done");
+
     assertThat(text("#side-a .status"))
-        .startsWith("Not run. fault: failover needs the Paddock strategy");
-    // Clear the error that the browser logs for the rejected request.
-    browser.clearPageErrors();
+        .startsWith("The fault “kill the master” needs the strategy “Paddock”, because")
+        .isEqualTo(browser.evaluate(element("#fault-a") + ".validationMessage"));
+    assertFocusOn("#fault-a");
+    choose("strategy", "paddock");
+    assertThat(text("#side-a .status")).isEqualTo("Not run yet.");
+    assertThat(browser.evaluate(element("#fault-a") + ".validity.valid")).isEqualTo(true);
   }
 
   @Tag("full")
@@ -744,16 +748,15 @@ final class LabPageIT {
   @ParameterizedTest
   @ValueSource(strings = {"start", "end"})
   void refusal_inANarrowWindow_isInViewWithTheRunButton(String edge) throws Exception {
-    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+    open("a=free&sa=lock" + SMALL);
+    new MockedLab(browser).refuseRuns("too many runs are waiting: at most 4");
     browser.setViewport(360, 480, 1, false);
     browser.evaluate(element(RUN_A) + ".scrollIntoView({block: '" + edge + "'})");
 
     click(RUN_A);
     awaitState("done");
 
-    // Clear the error that the browser logs for the rejected request.
-    browser.clearPageErrors();
-    assertThat(text("#side-a .status")).startsWith("Not run. fault:");
+    assertThat(text("#side-a .status")).startsWith("Not run. too many runs");
     assertInView("#side-a .status");
     assertInView(RUN_A);
   }
