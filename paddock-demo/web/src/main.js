@@ -83,6 +83,7 @@ async function runAll(names) {
 }
 
 async function runOne(side) {
+  side.revealProgress();
   try {
     const response = await fetch('api/runs', {
       method: 'POST',
@@ -103,7 +104,7 @@ async function runOne(side) {
     side.say(`The lab does not answer: ${e.message}. Is ./paddock lab still running?`, 'failed');
   } finally {
     current = null;
-    side.revealFailure();
+    side.revealOutcome();
   }
   if (side.model.row) remember(side);
 }

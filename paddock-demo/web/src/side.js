@@ -20,6 +20,9 @@ import { verdictOf } from './verdict.js';
  * @property {() => void} onData there is something new to draw
  */
 
+/** Where the style sheet puts one side below the other. */
+const STACKED = '(max-width: 860px)';
+
 /**
  * One entry of a chart's legend.
  * @param {string} name
@@ -199,9 +202,16 @@ export class Side {
     this.element.dataset.state = state ?? '';
   }
 
-  /** Scrolls to the status line if it reports a failure. */
-  revealFailure() {
+  /** Scrolls to the status line if the sides are stacked, because the form may then fill the window. */
+  revealProgress() {
+    if (matchMedia(STACKED).matches) this.status.scrollIntoView();
+  }
+
+  /** Scrolls to a failure, or to the verdict unless the user has scrolled away from the status line. */
+  revealOutcome() {
+    const { top, bottom } = this.status.getBoundingClientRect();
     if (this.element.dataset.state === 'failed') this.status.scrollIntoView({ block: 'nearest' });
+    else if (bottom > 0 && top < innerHeight) this.revealProgress();
   }
 
   /**

@@ -929,4 +929,28 @@ final class LabPageIT {
     String command = "kill -" + name + " " + process.pid();
     assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
   }
+
+  @ParameterizedTest
+  @CsvSource({"#side-a button.run, a", "#side-b button.run, b", "#both, a b"})
+  void run_inASmallWindow_keepsProgressStopAndVerdictInView(String button, String sides)
+      throws Exception {
+    open("a=free&b=free");
+    browser.setViewport(360, 640, 1, false);
+    MockedLab lab = new MockedLab(browser);
+    browser.evaluate(element(button) + ".scrollIntoView({block: 'end'})");
+
+    click(button);
+
+    String side = "";
+    for (String name : sides.split(" ", -1)) {
+      side = "#side-" + name;
+      lab.send(List.of(MockedLab.progress("Starting Redis.")));
+      assertInView(side + " .status");
+      assertInView("#stop");
+      lab.sendRun(MockedLab.row("free", 20));
+    }
+    awaitState("done");
+    assertInView(side + " .status");
+    assertInView(side + " .verdict");
+  }
 }
