@@ -15,6 +15,8 @@ const FIRST = {
   b: { ...DEFAULTS, experiment: 'paddock-wait', sourceConnections: 5 },
 };
 
+const NOTHING_TO_SAVE = 'There is nothing to save. Run an experiment first.';
+
 const embedded = document.getElementById('paddock-export');
 const exported = embedded ? JSON.parse(embedded.textContent) : null;
 const root = document.documentElement;
@@ -51,6 +53,7 @@ function redraw() {
       models: shown.map((s) => s.model),
     });
   }
+  showWhatCanBeSaved();
 }
 
 function niceMax(v) {
@@ -72,6 +75,7 @@ function repaint() {
 async function runAll(names) {
   if (busy) return;
   if (!names.every((name) => sides[name].reportValidity())) return;
+  if (document.getElementById('note').textContent === NOTHING_TO_SAVE) note('');
   stopping = false;
   setBusy(true);
   for (const name of names) sides[name].begin();
@@ -153,7 +157,8 @@ function setBusy(value) {
   busy = value;
   root.dataset.state = value ? 'busy' : 'done';
   for (const side of Object.values(sides)) side.form.lock(value);
-  for (const button of document.querySelectorAll('#both, #html, #png')) setUnavailable(button, value);
+  setUnavailable(document.getElementById('both'), value);
+  showWhatCanBeSaved();
   setUnavailable(document.getElementById('stop'), !value);
 }
 
@@ -223,6 +228,25 @@ async function copyLink() {
 
 const fileName = () => `paddock-lab-${sides.a.settings.experiment}-${sides.b.settings.experiment}`;
 const exportHtml = () => toHtml(sides, history, fragment());
+const hasCharts = () => Object.values(sides).some((s) => s.model?.end);
+
+/** The files that the page saves, by their extensions. Only the HTML file has the table of verdicts. */
+const FILES = {
+  html: { hasContent: () => hasCharts() || history.length > 0, build: async () => new Blob([await exportHtml()], { type: 'text/html' }) },
+  png: { hasContent: hasCharts, build: () => toPng(sides) },
+};
+
+function showWhatCanBeSaved() {
+  if (exported) return;
+  for (const [id, file] of Object.entries(FILES)) setUnavailable(document.getElementById(id), busy || !file.hasContent());
+}
+
+async function saveAs(extension) {
+  if (busy) return;
+  const { hasContent, build } = FILES[extension];
+  if (hasContent()) save(await build(), `${fileName()}.${extension}`);
+  else note(NOTHING_TO_SAVE);
+}
 
 // ---------------------------------------------------------------- the page
 
@@ -249,8 +273,7 @@ function page() {
         h('button', { type: 'button', id: 'both', class: 'primary', onclick: () => runAll(['a', 'b']) }, 'Run A, then B'),
         h('button', { type: 'button', id: 'stop', 'aria-disabled': 'true', onclick: stop }, 'Stop'),
         h('button', { type: 'button', onclick: copyLink }, 'Copy link'),
-        h('button', { type: 'button', id: 'html', onclick: async () => busy || save(new Blob([await exportHtml()], { type: 'text/html' }), `${fileName()}.html`) }, 'Save as HTML'),
-        h('button', { type: 'button', id: 'png', onclick: async () => busy || save(await toPng(sides), `${fileName()}.png`) }, 'Save as PNG'),
+        ...Object.keys(FILES).map((id) => h('button', { type: 'button', id, onclick: () => saveAs(id) }, `Save as ${id.toUpperCase()}`)),
       ];
   const app = document.getElementById('app');
   app.replaceChildren(

@@ -953,4 +953,27 @@ final class LabPageIT {
     assertInView(side + " .status");
     assertInView(side + " .verdict");
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"#html", "#png"})
+  void saveButton_beforeAnyRun_savesNothingAndSaysWhy(String button) throws Exception {
+    open("a=paddock-wait");
+    MockedLab lab = new MockedLab(browser);
+    browser.evaluate(
+        "window.saved = []; HTMLAnchorElement.prototype.click = function () {"
+            + " saved.push(this.download); }; true");
+
+    click(button);
+
+    assertThat(text("#note")).isEqualTo("There is nothing to save. Run an experiment first.");
+    assertThat(browser.evaluate(element(button) + ".ariaDisabled")).isEqualTo("true");
+    click(RUN_A);
+    lab.sendRun(MockedLab.row("paddock-wait", 20));
+    awaitState("done");
+    assertThat(text("#note")).isEmpty();
+    assertThat(browser.evaluate("saved")).isEqualTo(List.of());
+    assertThat(browser.evaluate(element(button) + ".ariaDisabled")).isEqualTo("false");
+    click(button);
+    browser.awaitTrue("saved.length === 1", LIMIT);
+  }
 }
