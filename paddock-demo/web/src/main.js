@@ -180,8 +180,7 @@ function showHistory() {
       again.addEventListener('click', (e) => {
         e.preventDefault();
         if (busy) return;
-        Object.assign(sides.a.settings, settings);
-        sides.a.change('experiment', settings.experiment);
+        sides.a.replaceSettings(settings);
         document.getElementById('side-a').scrollIntoView();
       });
       const { text, good } = headline(row);
@@ -320,10 +319,7 @@ function followLink() {
     return;
   }
   const wanted = fromFragment(location.hash, FIRST, experiments);
-  for (const name of ['a', 'b']) {
-    Object.assign(sides[name].settings, wanted.sides[name]);
-    sides[name].change('experiment', wanted.sides[name].experiment);
-  }
+  for (const name of ['a', 'b']) sides[name].replaceSettings(wanted.sides[name]);
   begin(wanted);
 }
 

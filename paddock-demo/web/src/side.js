@@ -71,6 +71,8 @@ export class Side {
   constructor(name, settings, page) {
     this.name = name;
     this.settings = settings;
+    /** The lease that the user chose. The settings have the nearest one that suits the load. */
+    this.chosenLeaseMillis = settings.leaseMillis;
     this.page = page;
     /** @type {RunModel | null} */
     this.model = null;
@@ -147,9 +149,23 @@ export class Side {
     this.clear();
     const possible = topologiesOf(s, experimentOf(s));
     if (!possible.includes(s.topology)) s.topology = possible[0];
-    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) s.leaseMillis = fitLease(s);
+    if (name === 'leaseMillis') this.chosenLeaseMillis = s.leaseMillis;
+    if (name === 'loadMillis' || name === 'experiment') {
+      s.leaseMillis = this.chosenLeaseMillis;
+      if (s.experiment !== 'free') s.leaseMillis = fitLease(s);
+    }
     this.sync();
     this.page.onChange();
+  }
+
+  /**
+   * Replaces all settings with those of a link or of an earlier run.
+   * @param {Settings} settings
+   */
+  replaceSettings(settings) {
+    Object.assign(this.settings, settings);
+    this.chosenLeaseMillis = settings.leaseMillis;
+    this.change('experiment', settings.experiment);
   }
 
   /** Shows the current settings. */

@@ -976,4 +976,16 @@ final class LabPageIT {
     click(button);
     browser.awaitTrue("saved.length === 1", LIMIT);
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2000", "20", ""})
+  void lease_afterATypoInTheLoadIsCorrected_isTheOneThatTheUserChose(String typo) throws Exception {
+    open("a=paddock-wait");
+    choose("leaseMillis", "100");
+
+    choose("loadMillis", typo);
+    choose("loadMillis", "200");
+
+    assertThat(browser.evaluate(element("#leaseMillis-a") + ".value")).isEqualTo("100");
+  }
 }
