@@ -9,6 +9,8 @@ const AXIS = 30;
 const RIGHT = 36;
 /** The room above a chart for the names of a run's halves. */
 const HALVES_TOP = 18;
+/** The colors of the bars that are drawn as dashed outlines. */
+const OUTLINES = { expiring: '--lease', lapsed: '--refused' };
 
 /** The same for all charts of a run, so that their times stand below each other. */
 const leftOf = (width) => (width < 480 ? 50 : 88);
@@ -232,27 +234,21 @@ export class Lanes {
   drawLeases(ctx, lane, y, thick, x, right, dpr) {
     const model = this.model;
     for (const lease of model.leaseList.filter((l) => l.lane === lane)) {
-      const from = x(model.time(lease.began));
-      const heldUntil = lease.lost || lease.killed || lease.ended;
-      const to = heldUntil ? x(model.time(heldUntil)) : x(model.duration());
-      ctx.fillStyle = css('--lease');
-      ctx.fillRect(from, y, Math.max(2 * dpr, to - from), thick);
-      ctx.fillStyle = css('--paper');
-      for (const renewed of lease.renewed) ctx.fillRect(x(model.time(renewed)) - dpr / 2, y, dpr, thick);
-      // Over, by its length from the last grant or extension that was told, or because it was lost.
-      let expired = 0;
-      if (lease.killed && /^p\d/.test(lane)) {
-        const lastTold = lease.renewed.length ? lease.renewed[lease.renewed.length - 1] : lease.began;
-        expired = x(model.time(lastTold) + model.settings.leaseMillis);
-      } else if (lease.lost && lease.ended) {
-        expired = x(model.time(lease.ended));
-      }
-      if (expired > to) {
-        ctx.strokeStyle = css(lease.killed ? '--lease' : '--refused');
-        ctx.lineWidth = dpr;
-        ctx.setLineDash([3 * dpr, 2 * dpr]);
-        ctx.strokeRect(to, y + dpr / 2, expired - to, thick - dpr);
-        ctx.setLineDash([]);
+      for (const bar of model.barsOf(lease)) {
+        const from = x(model.time(bar.from));
+        const wide = x(model.time(bar.to)) - from;
+        if (bar.kind === 'lease') {
+          ctx.fillStyle = css('--lease');
+          ctx.fillRect(from, y, Math.max(2 * dpr, wide), thick);
+          ctx.fillStyle = css('--paper');
+          for (const renewed of lease.renewed.filter((at) => at <= bar.to)) ctx.fillRect(x(model.time(renewed)) - dpr / 2, y, dpr, thick);
+        } else {
+          ctx.strokeStyle = css(OUTLINES[bar.kind]);
+          ctx.lineWidth = dpr;
+          ctx.setLineDash([3 * dpr, 2 * dpr]);
+          ctx.strokeRect(from, y + dpr / 2, wide, thick - dpr);
+          ctx.setLineDash([]);
+        }
       }
     }
   }
@@ -393,8 +389,8 @@ export function drawKey(canvas) {
   else if (key === 'lease') {
     bar(css('--lease'), 5, 5);
     ctx.clearRect(10, 5, 1, 5);
-  } else if (key === 'expiring') {
-    ctx.strokeStyle = css('--lease');
+  } else if (OUTLINES[key]) {
+    ctx.strokeStyle = css(OUTLINES[key]);
     ctx.setLineDash([3, 2]);
     ctx.strokeRect(1.5, 4.5, 15, 5);
   } else if (key === 'failed') bar(css('--refused'), 3, 9);

@@ -100,17 +100,38 @@ export class RunModel {
   keys() {
     const some = (list, test) => list.some(test);
     const lock = this.lockMillis * MS;
+    const leaseBars = this.leaseList.flatMap((lease) => this.barsOf(lease));
     const bars = {
       load: this.loadList.length,
       failed: some(this.loadList, (l) => l.failed || l.killed),
       late: lock > 0 && some(this.loadList, (l) => (l.ended || l.killed || this.end) - l.began > lock),
       waiting: this.questions.length,
       lease: this.leaseList.length,
-      expiring: some(this.leaseList, (l) => l.killed || (l.lost && l.ended > l.lost)),
+      expiring: some(leaseBars, (bar) => bar.kind === 'expiring'),
+      lapsed: some(leaseBars, (bar) => bar.kind === 'lapsed'),
       dead: this.pauses.length,
     };
     const signs = new Set(this.marks.map((m) => m.kind));
     return [...Object.keys(bars).filter((key) => bars[key]), ...SIGN_ORDER.filter((kind) => signs.has(kind))];
+  }
+
+  /**
+   * Returns the stretches of a lease, by the names of their keys, with times in microseconds. A
+   * holder learns of a loss late, or never, so its own events do not say when the lease ended. It
+   * has ended at the latest when Redis grants the next one.
+   */
+  barsOf(lease) {
+    const successors = this.leaseList.filter((l) => l.cell === lease.cell && l.began > lease.began);
+    const over = Math.min(lease.lost || lease.ended || Infinity, ...successors.map((l) => l.began));
+    const pause = this.pauses.find((p) => p.lane === lease.lane && p.from >= lease.began && p.from < over);
+    const bars = [];
+    if (pause) {
+      const lastRenewal = lease.renewed.findLast((at) => at <= pause.from) ?? lease.began;
+      bars.push({ kind: 'expiring', from: pause.from, to: Math.min(over, lastRenewal + this.settings.leaseMillis * MS) });
+    }
+    bars.push({ kind: 'lapsed', from: pause?.to ?? over, to: lease.ended });
+    const held = { kind: 'lease', from: lease.began, to: pause?.from ?? Math.min(over, this.end) };
+    return [held, ...bars.filter((bar) => bar.to > bar.from)];
   }
 
   /** Milliseconds since the first question; without any, since the run began. */

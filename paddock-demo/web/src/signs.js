@@ -7,6 +7,7 @@ export const BARS = {
   waiting: 'waiting callers',
   lease: 'lease held, a notch for each renewal',
   expiring: 'lease without its holder, until it expires',
+  lapsed: 'still loading after its lease was lost',
   dead: 'process paused or killed',
 };
 

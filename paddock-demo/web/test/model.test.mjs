@@ -117,7 +117,7 @@ test('a lease that is renewed after it seemed to run out was in doubt, and is no
     return [model.keys(), model.leaseList[0].lost];
   };
   assert.deepEqual(after('ran out'), [['lease', 'doubted'], 0]);
-  assert.deepEqual(after('INVALIDATED'), [['lease', 'expiring', 'lost'], 3000]);
+  assert.deepEqual(after('INVALIDATED'), [['lease', 'lapsed', 'lost'], 3000]);
 });
 
 test('a stalled source has signs, and is not shown as a paused process', () => {
@@ -131,4 +131,22 @@ test('a lease that was released unused does not last to the end of the run', () 
   const model = new RunModel(DEFAULTS);
   [begun, mark('LeaseGranted', 2000), { t: 'row', row: { met: true } }].forEach((line) => model.add(line));
   assert.equal(model.leaseList[0].ended, 2000);
+});
+
+test('a paused holder has its lease until the pause, and loads without it afterwards', () => {
+  const model = new RunModel({ ...DEFAULTS, leaseMillis: 3 });
+  const paused = [mark('LeaseGranted', 2000), mark('LeaseRenewed', 3000), mark('Paused', 4000), mark('Resumed', 9000), mark('LeaseLost', 9100), mark('LeaseEnded', 9500)];
+  [begun, ...paused, mark('LeaseGranted', 7000, { p: 1 })].forEach((line) => model.add(line));
+  assert.deepEqual(model.barsOf(model.leaseList[0]), [
+    { kind: 'lease', from: 2000, to: 4000 },
+    { kind: 'expiring', from: 4000, to: 6000 },
+    { kind: 'lapsed', from: 9000, to: 9500 },
+  ]);
+});
+
+test('the two holders of a lock after a failover are both shown', () => {
+  const model = new RunModel(DEFAULTS, false);
+  const of = (c) => ({ p: -1, c });
+  [begun, mark('LeaseGranted', 2000, of('first')), mark('LeaseGranted', 3000, of('second')), mark('WriteRefused', 4000, of('first'))].forEach((line) => model.add(line));
+  assert.deepEqual(model.barsOf(model.leaseList[0]), [{ kind: 'lease', from: 2000, to: 4000 }]);
 });

@@ -988,4 +988,45 @@ final class LabPageIT {
 
     assertThat(browser.evaluate(element("#leaseMillis-a") + ".value")).isEqualTo("100");
   }
+
+  /** Without a pause, the first holder learns late that an invalidation revoked its lease. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lanes_leaseTakenOverBeforeItsHolderKnows_drawOneHolderAtATime(boolean paused)
+      throws Exception {
+    MockedLab lab = startMockedA("a=free&fa=pause" + SMALL);
+    lab.send(
+        List.of(
+            MockedLab.BEGUN,
+            MockedLab.mark(0, "Asked", 100),
+            MockedLab.mark(0, "LeaseGranted", 110),
+            MockedLab.mark(0, paused ? "Paused" : "Invalidated", 150),
+            MockedLab.mark(1, "LeaseGranted", 320),
+            MockedLab.mark(0, paused ? "Resumed" : "Miss", 850),
+            MockedLab.mark(0, "LeaseLost", 860),
+            MockedLab.mark(0, "LeaseEnded", 1100),
+            MockedLab.mark(1, "LeaseEnded", 1150),
+            MockedLab.END));
+    awaitState("done");
+
+    Object gapInPixels =
+        browser.evaluate(
+            """
+            (async () => {
+              const color = getComputedStyle(document.documentElement).getPropertyValue('--lease');
+              const held = [];
+              const fill = CanvasRenderingContext2D.prototype.fillRect;
+              CanvasRenderingContext2D.prototype.fillRect = function (x, y, width, height) {
+                if (this.fillStyle === color.trim() && this.canvas.closest('.lanes')) held.push([x, x + width]);
+                fill.call(this, x, y, width, height);
+              };
+              paddockLab.redraw();
+              await new Promise(requestAnimationFrame);
+              return Math.round(held[1][0] - held[0][1]);
+            })()
+            """);
+
+    assertThat(gapInPixels).asInstanceOf(InstanceOfAssertFactories.INTEGER).isNotNegative();
+    assertThat(text("#side-a .lanes-chart .keys")).contains("after its lease was lost");
+  }
 }
