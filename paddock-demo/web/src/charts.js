@@ -13,7 +13,7 @@ const HALVES_TOP = 18;
 const OUTLINES = { expiring: '--lease', lapsed: '--refused' };
 
 /** The same for all charts of a run, so that their times stand below each other. */
-const leftOf = (width) => (width < 480 ? 50 : 88);
+const leftOf = (u) => (u.width < 480 ? 50 : 88);
 
 export function css(name) {
   return getComputedStyle(document.documentElement).getPropertyValue(name).trim();
@@ -34,13 +34,13 @@ function axisX() {
   };
 }
 
-function axisY(width, values) {
+function axisY(values) {
   return {
     stroke: css('--ink-soft'),
     grid: { stroke: css('--grid'), width: 1 },
     ticks: { show: false },
     font: `11px ${css('--font')}`,
-    size: leftOf(width),
+    size: leftOf,
     space: 28,
     gap: 4,
     values,
@@ -111,7 +111,7 @@ export class Lanes {
           legend: noLegend,
           cursor: cursor(),
           scales: { x: { time: false, range: (u, min, m) => [min ?? 0, m ?? 1] }, y: { range: [0, 1] } },
-          axes: [axisX(), { show: true, size: leftOf(width), grid: { show: false }, ticks: { show: false }, values: () => [] }],
+          axes: [axisX(), { show: true, size: leftOf, grid: { show: false }, ticks: { show: false }, values: () => [] }],
           series: [{}, { show: true, paths: () => null, points: { show: false } }],
           hooks: { draw: [(u) => this.draw(u), (u) => drawHalves(u, this.model)], setCursor: [(u) => this.hover(u)] },
         },
@@ -449,8 +449,8 @@ export class SourceChart {
           },
           axes: [
             axisX(),
-            axisY(width, (u, v) => v.map((each) => (Number.isInteger(each) ? each : ''))),
-            { ...axisY(width, (u, v) => v.map((each) => (Number.isInteger(each) ? each : ''))), side: 1, scale: 'n', size: RIGHT, grid: { show: false }, stroke: css('--accent') },
+            axisY((u, v) => v.map((each) => (Number.isInteger(each) ? each : ''))),
+            { ...axisY((u, v) => v.map((each) => (Number.isInteger(each) ? each : ''))), side: 1, scale: 'n', size: RIGHT, grid: { show: false }, stroke: css('--accent') },
           ],
           series: [
             {},
@@ -522,7 +522,7 @@ export class AnswerChart {
           legend: noLegend,
           cursor: { ...cursor(), sync: undefined },
           scales: { x: { time: false, range: (u, min, m) => [min ?? 0, m ?? 1] }, y: { range: [0, 105] } },
-          axes: [axisX(), axisY(width, (u, v) => v.map((each) => `${each} %`))],
+          axes: [axisX(), axisY((u, v) => v.map((each) => `${each} %`))],
           series: [{}, { ...curve, stroke: css('--load'), fill: css('--load-soft') }, { ...curve, stroke: css('--ink'), dash: [4 * devicePixelRatio, 3 * devicePixelRatio] }],
         },
         data,

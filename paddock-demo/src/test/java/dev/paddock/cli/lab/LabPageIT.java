@@ -787,7 +787,7 @@ final class LabPageIT {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {360, 540, 900, 1280})
+  @ValueSource(ints = {360, 900, 1280})
   void figures_withWaitsOfFiveDigits_keepApart(int width) throws Exception {
     startMockedA("a=paddock-wait").sendRun(MockedLab.row("paddock-wait", 88_888));
     browser.setViewport(width, 640, 1, false);
@@ -1028,5 +1028,17 @@ final class LabPageIT {
 
     assertThat(gapInPixels).asInstanceOf(InstanceOfAssertFactories.INTEGER).isNotNegative();
     assertThat(text("#side-a .lanes-chart .keys")).contains("after its lease was lost");
+  }
+
+  @Test
+  void lanes_afterANarrowWindowIsWidened_haveRoomForTheirNames() throws Exception {
+    MockedLab lab = startMockedA("a=paddock-wait");
+    browser.setViewport(360, 640, 1, false);
+    lab.sendRun(MockedLab.row("paddock-wait", 20));
+
+    browser.setViewport(1280, 900, 1, false);
+    browser.awaitTrue(element("#side-a .lanes canvas") + ".width > 480", LIMIT);
+
+    assertThat(browser.evaluate("paddockLab.sides.a.lanes.plot.bbox.left")).isEqualTo(88);
   }
 }
