@@ -234,7 +234,9 @@ final class LabPageIT {
         row.get("coldStart") instanceof Map<?, ?> cold && cold.get("missedTarget") != null;
     boolean met = Boolean.TRUE.equals(row.get("met"));
     String headline = text("#side-a .met b");
-    assertThat(headline.equals(custom ? "✗ The run did not pass" : "✗ Not as expected")).as(headline).isEqualTo(!met);
+    assertThat(headline.equals(custom ? "✗ The run did not pass" : "✗ Not as expected"))
+        .as(headline)
+        .isEqualTo(!met);
     assertThat(headline.endsWith("; timing target missed")).as(headline).isEqualTo(met && slow);
     if (met && headline.matches("\\d.*")) {
       assertThat(headline).startsWith(row.get("loads") + " load");

@@ -63,22 +63,43 @@ final class MockedLab {
 
   static Map<String, ?> mark(int process, String kind, long atMillis) {
     return Map.of(
-        "t", "mark", "p", process, "c", "cache", "k", kind, "at", atMillis * 1000, "since", 100_000,
-        "v", 1);
+        "t",
+        "mark",
+        "p",
+        process,
+        "c",
+        "cache",
+        "k",
+        kind,
+        "at",
+        atMillis * 1000,
+        "since",
+        100_000,
+        "v",
+        1);
   }
 
   /** Returns the result of a run with one load, in which every caller waited equally long. */
   static Map<String, Object> row(String experiment, long waitMillis) {
     return new HashMap<>(
         Map.of(
-            "name", experiment,
-            "loads", 1,
-            "mostLoadsAtOnce", 1,
-            "staleAnswers", 0,
-            "waitMillis", Map.of("p50", waitMillis, "p99", waitMillis, "max", waitMillis),
-            "redisCommands", 123_456,
-            "expected", "1 load, although the lease is shorter: it is renewed",
-            "observed", "1 load, lease renewed 3 times; 200 of 200 answered",
-            "met", true));
+            "name",
+            experiment,
+            "loads",
+            1,
+            "mostLoadsAtOnce",
+            1,
+            "staleAnswers",
+            0,
+            "waitMillis",
+            Map.of("p50", waitMillis, "p99", waitMillis, "max", waitMillis),
+            "redisCommands",
+            123_456,
+            "expected",
+            "1 load, although the lease is shorter: it is renewed",
+            "observed",
+            "1 load, lease renewed 3 times; 200 of 200 answered",
+            "met",
+            true));
   }
 }

@@ -424,8 +424,7 @@ final class VerdictsTest {
     List<WorkerMessage.ReadResult> gaveUp =
         List.of(new WorkerMessage.ReadResult(1, 2, 0, 0, "later"));
     assertThat(Verdicts.customExperiment(1, 1, gaveUp, "later", 0))
-        .isEqualTo(
-            new Verdict(false, "1 load; 0 of 1 answered, 1 given a retry time; 0 too old"));
+        .isEqualTo(new Verdict(false, "1 load; 0 of 1 answered, 1 given a retry time; 0 too old"));
     assertThat(Verdicts.customExperiment(1, 1, gaveUp, "other", 0).met()).isFalse();
     assertThat(Verdicts.customExperiment(1, 1, answers(1), "later", 1).met()).isFalse();
   }
