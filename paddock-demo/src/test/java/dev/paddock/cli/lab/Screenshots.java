@@ -18,7 +18,7 @@ final class Screenshots {
   private static final Path FOLDER = Path.of("docs", "images");
   private static final String SETTINGS = "a=unprotected&b=paddock-wait&na=5&nb=5";
   private static final int WIDTH = 1280;
-  private static final int HEIGHT = 1110;
+  private static final int HEIGHT = 1126;
   private static final Duration RUN_TIMEOUT = Duration.ofMinutes(4);
   private static final String IS_DONE_SCRIPT =
       "document.documentElement.dataset.state === 'done' && !!window.paddockLab";
