@@ -828,6 +828,23 @@ final class LabPageIT {
   }
 
   @Test
+  void verdict_withAHandWrittenHalf_labelsTheFiguresOfEachHalf() throws Exception {
+    Map<String, Object> handWritten = MockedLab.row("", 20);
+    handWritten.put("loads", 2);
+    Map<String, Object> row = MockedLab.row("paddock-invalidated", 20);
+    row.put("handWritten", handWritten);
+
+    startMockedA("a=paddock-invalidated").sendRun(row);
+
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('.verdict h3, [data-figure=loads]')]"
+                    + ".map(e => e.textContent)"))
+        .isEqualTo(List.of("Paddock", "1", "Hand-written", "2"));
+  }
+
+  @Tag("full")
+  @Test
   void invalidatedExperiment_handWrittenHalf_hasItsOwnLabelAndFigures() throws Exception {
     open("a=paddock-invalidated" + SMALL);
     recordCanvasText();
@@ -846,6 +863,18 @@ final class LabPageIT {
         .isEqualTo(true);
   }
 
+  @Test
+  void verdict_ofACustomRunWithoutProtection_agreesWithItsPreview() throws Exception {
+    Map<String, Object> row = MockedLab.row("free", 20);
+    row.put("met", false);
+
+    startMockedA("a=free&sa=unprotected").sendRun(row);
+
+    assertThat(text("#side-a .met.no b")).isEqualTo("✗ The run did not pass");
+    assertThat(text("#side-a .outcome")).contains("it should not pass");
+  }
+
+  @Tag("full")
   @ParameterizedTest
   @CsvSource({
     "sa=unprotected&la=300, it should not pass, 10 of 10 answered",
