@@ -8,11 +8,14 @@ import { save, toHtml, toPng } from './export.js';
 import { RunModel } from './model.js';
 import { DEFAULTS, fromFragment, toFragment, toPlan } from './settings.js';
 import { Side } from './side.js';
+import { isMeasured } from './verdict.js';
 
 const FIRST = {
   a: { ...DEFAULTS, experiment: 'unprotected', sourceConnections: 5 },
   b: { ...DEFAULTS, experiment: 'paddock-wait', sourceConnections: 5 },
 };
+
+const NOTHING_TO_SAVE = 'There is nothing to save. Run an experiment first.';
 
 const embedded = document.getElementById('paddock-export');
 const exported = embedded ? JSON.parse(embedded.textContent) : null;
@@ -46,10 +49,11 @@ function redraw() {
     const shown = together ? both : [side];
     side.draw({
       time: limit(shown.map((s) => s.model.duration())),
-      answer: limit(shown.map((s) => s.model.answerTimes().pop() ?? 0)),
+      answer: limit(shown.map((s) => s.model.slowestAnswer())),
       models: shown.map((s) => s.model),
     });
   }
+  showWhatCanBeSaved();
 }
 
 function niceMax(v) {
@@ -71,6 +75,7 @@ function repaint() {
 async function runAll(names) {
   if (busy) return;
   if (!names.every((name) => sides[name].reportValidity())) return;
+  if (document.getElementById('note').textContent === NOTHING_TO_SAVE) note('');
   stopping = false;
   setBusy(true);
   for (const name of names) sides[name].begin();
@@ -82,6 +87,7 @@ async function runAll(names) {
 }
 
 async function runOne(side) {
+  side.revealProgress();
   try {
     const response = await fetch('api/runs', {
       method: 'POST',
@@ -102,7 +108,7 @@ async function runOne(side) {
     side.say(`The lab does not answer: ${e.message}. Is ./paddock lab still running?`, 'failed');
   } finally {
     current = null;
-    side.revealFailure();
+    side.revealOutcome();
   }
   if (side.model.row) remember(side);
 }
@@ -151,12 +157,13 @@ function setBusy(value) {
   busy = value;
   root.dataset.state = value ? 'busy' : 'done';
   for (const side of Object.values(sides)) side.form.lock(value);
-  for (const button of document.querySelectorAll('#both, #html, #png')) setUnavailable(button, value);
+  setUnavailable(document.getElementById('both'), value);
+  showWhatCanBeSaved();
   setUnavailable(document.getElementById('stop'), !value);
 }
 
 function remember(side) {
-  history.push({ side: side.name, settings: { ...side.model.settings }, row: side.model.row, measured: side.model.isMeasured() });
+  history.push({ side: side.name, settings: { ...side.model.settings }, row: side.model.row });
   showHistory();
 }
 
@@ -168,13 +175,12 @@ function showHistory() {
   // Only add rows, because a link in an old one may have the focus.
   const shown = body.children.length;
   body.append(
-    ...history.slice(shown).map(({ settings, row, measured }, i) => {
+    ...history.slice(shown).map(({ settings, row }, i) => {
       const again = h('a', { href: `#${toFragment({ a: settings, b: sides.b.settings })}`, title: 'Put these settings into A' }, nameOf(settings));
       again.addEventListener('click', (e) => {
         e.preventDefault();
         if (busy) return;
-        Object.assign(sides.a.settings, settings);
-        sides.a.change('experiment', settings.experiment);
+        sides.a.replaceSettings(settings);
         document.getElementById('side-a').scrollIntoView();
       });
       const { text, good } = headline(row);
@@ -182,7 +188,7 @@ function showHistory() {
         [`${shown + i + 1}`, 'num'],
         [exported ? nameOf(settings) : again, 'name'],
         ...[row.loads, row.mostLoadsAtOnce, row.staleAnswers, row.waitMillis.p50, row.waitMillis.p99, row.waitMillis.max, row.redisCommands].map((value) =>
-          measured ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
+          isMeasured(row) ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
         ),
         [row.expected, 'text'],
         [row.observed, 'text'],
@@ -221,6 +227,25 @@ async function copyLink() {
 
 const fileName = () => `paddock-lab-${sides.a.settings.experiment}-${sides.b.settings.experiment}`;
 const exportHtml = () => toHtml(sides, history, fragment());
+const hasCharts = () => Object.values(sides).some((s) => s.model?.end);
+
+/** The files that the page saves, by their extensions. Only the HTML file has the table of verdicts. */
+const FILES = {
+  html: { hasContent: () => hasCharts() || history.length > 0, build: async () => new Blob([await exportHtml()], { type: 'text/html' }) },
+  png: { hasContent: hasCharts, build: () => toPng(sides) },
+};
+
+function showWhatCanBeSaved() {
+  if (exported) return;
+  for (const [id, file] of Object.entries(FILES)) setUnavailable(document.getElementById(id), busy || !file.hasContent());
+}
+
+async function saveAs(extension) {
+  if (busy) return;
+  const { hasContent, build } = FILES[extension];
+  if (hasContent()) save(await build(), `${fileName()}.${extension}`);
+  else note(NOTHING_TO_SAVE);
+}
 
 // ---------------------------------------------------------------- the page
 
@@ -247,8 +272,7 @@ function page() {
         h('button', { type: 'button', id: 'both', class: 'primary', onclick: () => runAll(['a', 'b']) }, 'Run A, then B'),
         h('button', { type: 'button', id: 'stop', 'aria-disabled': 'true', onclick: stop }, 'Stop'),
         h('button', { type: 'button', onclick: copyLink }, 'Copy link'),
-        h('button', { type: 'button', id: 'html', onclick: async () => busy || save(new Blob([await exportHtml()], { type: 'text/html' }), `${fileName()}.html`) }, 'Save as HTML'),
-        h('button', { type: 'button', id: 'png', onclick: async () => busy || save(await toPng(sides), `${fileName()}.png`) }, 'Save as PNG'),
+        ...Object.keys(FILES).map((id) => h('button', { type: 'button', id, onclick: () => saveAs(id) }, `Save as ${id.toUpperCase()}`)),
       ];
   const app = document.getElementById('app');
   app.replaceChildren(
@@ -295,10 +319,7 @@ function followLink() {
     return;
   }
   const wanted = fromFragment(location.hash, FIRST, experiments);
-  for (const name of ['a', 'b']) {
-    Object.assign(sides[name].settings, wanted.sides[name]);
-    sides[name].change('experiment', wanted.sides[name].experiment);
-  }
+  for (const name of ['a', 'b']) sides[name].replaceSettings(wanted.sides[name]);
   begin(wanted);
 }
 

@@ -39,6 +39,7 @@ export class RunModel {
     this.answers = [];
     this.questions = [];
     this.begunAt = 0;
+    this.handWrittenAt = 0;
     this.origin = 0;
     this.end = 0;
     this.lockMillis = 0;
@@ -60,6 +61,7 @@ export class RunModel {
         this.mark(line);
         return;
       case 'progress':
+        this.state = 'waiting';
         this.progress = line.text;
         return;
       case 'row':
@@ -91,29 +93,45 @@ export class RunModel {
     if (this.error) return [`Failed: ${this.error}`, 'failed'];
     if (this.state === 'done') return [`Done in ${milliseconds(this.duration())}.${this.cut ? ' The event limit was reached; later events are not shown.' : ''}`, 'done'];
     if (this.state === 'running') return [`Running${this.attempts > 1 ? `, attempt ${this.attempts}: a process stalled in the previous one` : ''}…`, 'busy'];
-    return [this.progress || 'Starting Redis and the processes, if there are none yet.', 'busy'];
-  }
-
-  /** Whether there are loads and waits to count: somebody has asked for a value. */
-  isMeasured() {
-    return this.questions.length > 0;
+    return [this.progress || 'Preparing the run.', 'busy'];
   }
 
   /** Which bars, areas and signs occur, by the names of their keys. */
   keys() {
     const some = (list, test) => list.some(test);
     const lock = this.lockMillis * MS;
+    const leaseBars = this.leaseList.flatMap((lease) => this.barsOf(lease));
     const bars = {
       load: this.loadList.length,
       failed: some(this.loadList, (l) => l.failed || l.killed),
       late: lock > 0 && some(this.loadList, (l) => (l.ended || l.killed || this.end) - l.began > lock),
       waiting: this.questions.length,
       lease: this.leaseList.length,
-      expiring: some(this.leaseList, (l) => l.killed || (l.lost && l.ended > l.lost)),
+      expiring: some(leaseBars, (bar) => bar.kind === 'expiring'),
+      lapsed: some(leaseBars, (bar) => bar.kind === 'lapsed'),
       dead: this.pauses.length,
     };
     const signs = new Set(this.marks.map((m) => m.kind));
     return [...Object.keys(bars).filter((key) => bars[key]), ...SIGN_ORDER.filter((kind) => signs.has(kind))];
+  }
+
+  /**
+   * Returns the stretches of a lease, by the names of their keys, with times in microseconds. A
+   * holder learns of a loss late, or never, so its own events do not say when the lease ended. It
+   * has ended at the latest when Redis grants the next one.
+   */
+  barsOf(lease) {
+    const successors = this.leaseList.filter((l) => l.cell === lease.cell && l.began > lease.began);
+    const over = Math.min(lease.lost || lease.ended || Infinity, ...successors.map((l) => l.began));
+    const pause = this.pauses.find((p) => p.lane === lease.lane && p.from >= lease.began && p.from < over);
+    const bars = [];
+    if (pause) {
+      const lastRenewal = lease.renewed.findLast((at) => at <= pause.from) ?? lease.began;
+      bars.push({ kind: 'expiring', from: pause.from, to: Math.min(over, lastRenewal + this.settings.leaseMillis * MS) });
+    }
+    bars.push({ kind: 'lapsed', from: pause?.to ?? over, to: lease.ended });
+    const held = { kind: 'lease', from: lease.began, to: pause?.from ?? Math.min(over, this.end) };
+    return [held, ...bars.filter((bar) => bar.to > bar.from)];
   }
 
   /** Milliseconds since the first question; without any, since the run began. */
@@ -122,6 +140,10 @@ export class RunModel {
   }
 
   mark(m) {
+    if (m.k === 'HandWrittenBegan') {
+      this.handWrittenAt = m.at;
+      return;
+    }
     const lane = m.p >= 0 ? `p${m.p}` : m.c;
     if (!this.laneNames.has(lane)) this.laneNames.set(lane, m.p >= 0 ? `process ${m.p}` : m.c);
     if (m.k === 'Asked') {
@@ -260,17 +282,23 @@ export class RunModel {
   }
 
   /**
-   * How many reads could have got a value: all but those that were waiting when their process was killed.
-   * @returns {number}
+   * Returns the sorted response times in ms, and how many reads could have got a value: all but
+   * those that were waiting when their process was killed. A read without a value has no time.
+   * @param {boolean} handWritten whether to count the run's hand-written half, or the rest of it
    */
-  survivingReads() {
+  responses(handWritten) {
+    const counted = (askedAt) => handWritten === (this.handWrittenAt > 0 && askedAt >= this.handWrittenAt);
     const killed = new Set(this.pauses.filter((p) => p.dead).map((p) => p.lane));
-    return this.questions.filter((q) => !killed.has(q.lane)).length + this.answers.filter((a) => killed.has(a.lane)).length;
+    const answers = this.answers.filter((a) => counted(a.since));
+    return {
+      times: answers.filter((a) => a.version).map((a) => (a.at - a.since) / MS).sort((a, b) => a - b),
+      reads: this.questions.filter((q) => counted(q.at) && !killed.has(q.lane)).length + answers.filter((a) => killed.has(a.lane)).length,
+    };
   }
 
-  /** Times from question to answer, sorted, in ms. A read that ended without a value has none. */
-  answerTimes() {
-    return this.answers.filter((a) => a.version).map((a) => (a.at - a.since) / MS).sort((a, b) => a - b);
+  /** The longest response time, in ms. */
+  slowestAnswer() {
+    return Math.max(...[false, true].map((handWritten) => this.responses(handWritten).times.at(-1) ?? 0));
   }
 
   counts() {

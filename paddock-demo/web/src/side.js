@@ -1,14 +1,16 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
-import { captionOf, headline, titleOf } from './captions.js';
+import { HALVES, captionOf, titleOf } from './captions.js';
 import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
 import { h, present } from './dom.js';
 import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
 import { RunModel } from './model.js';
-import { fitLease, topologiesOf } from './settings.js';
+import { conflictOf, fitLease, topologiesOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
+import { verdictOf } from './verdict.js';
 
 /** @import { Settings } from './experiments.js' */
+/** @import { Row } from './verdict.js' */
 
 /**
  * @typedef {object} Page What a side needs from the page around it.
@@ -17,6 +19,9 @@ import { BARS, SIGNS } from './signs.js';
  * @property {() => void} onChange a setting has changed
  * @property {() => void} onData there is something new to draw
  */
+
+/** Where the style sheet puts one side below the other. */
+const STACKED = '(max-width: 860px)';
 
 /**
  * One entry of a chart's legend.
@@ -66,6 +71,8 @@ export class Side {
   constructor(name, settings, page) {
     this.name = name;
     this.settings = settings;
+    /** The lease that the user chose. The settings have the nearest one that suits the load. */
+    this.chosenLeaseMillis = settings.leaseMillis;
     this.page = page;
     /** @type {RunModel | null} */
     this.model = null;
@@ -76,7 +83,7 @@ export class Side {
     // A number changes only when it loses the focus. To clear then would move the page under a click.
     this.form?.element.addEventListener('input', () => this.clear());
     this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
-    this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' }, page.readOnly ? '' : 'Not run yet.');
+    this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' });
     this.preview = h('div', { class: 'preview', hidden: page.readOnly });
     this.verdict = h('div', { class: 'verdict', hidden: true });
     this.lanesElement = h('div', {
@@ -97,13 +104,14 @@ export class Side {
       this.marksTable,
     );
     this.lanesChart = chart('lanes', 'What happened in each process', [], this.lanesElement);
+    this.answersChart = chart('answers', 'Callers answered, by response time', [], this.answersElement);
     this.charts = h(
       'div',
       { class: 'charts', hidden: true },
       this.lanesChart,
       this.readout,
       chart('source', 'Queries to the source', [key('load', 'started per second'), key('line', 'concurrent')], this.sourceElement),
-      chart('answers', 'Callers answered, by response time', [], this.answersElement),
+      this.answersChart,
       this.details,
     );
     this.element = h(
@@ -122,6 +130,7 @@ export class Side {
     this.source = new SourceChart(this.sourceElement);
     this.answers = new AnswerChart(this.answersElement);
     this.sync();
+    if (!page.readOnly) this.clear();
   }
 
   /** Returns whether the settings are valid, and points the user to one that is not. */
@@ -140,9 +149,23 @@ export class Side {
     this.clear();
     const possible = topologiesOf(s, experimentOf(s));
     if (!possible.includes(s.topology)) s.topology = possible[0];
-    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) s.leaseMillis = fitLease(s);
+    if (name === 'leaseMillis') this.chosenLeaseMillis = s.leaseMillis;
+    if (name === 'loadMillis' || name === 'experiment') {
+      s.leaseMillis = this.chosenLeaseMillis;
+      if (s.experiment !== 'free') s.leaseMillis = fitLease(s);
+    }
     this.sync();
     this.page.onChange();
+  }
+
+  /**
+   * Replaces all settings with those of a link or of an earlier run.
+   * @param {Settings} settings
+   */
+  replaceSettings(settings) {
+    Object.assign(this.settings, settings);
+    this.chosenLeaseMillis = settings.leaseMillis;
+    this.change('experiment', settings.experiment);
   }
 
   /** Shows the current settings. */
@@ -173,7 +196,9 @@ export class Side {
   /** Discards the result, which belongs to other settings. */
   clear() {
     this.reset(null);
-    this.say('Not run yet.');
+    const conflict = conflictOf(this.settings);
+    if (conflict) this.say(conflict, 'failed');
+    else this.say('Not run yet.');
   }
 
   /** Clears the panel for a new run. */
@@ -193,9 +218,16 @@ export class Side {
     this.element.dataset.state = state ?? '';
   }
 
-  /** Scrolls to the status line if it reports a failure. */
-  revealFailure() {
+  /** Scrolls to the status line if the sides are stacked, because the form may then fill the window. */
+  revealProgress() {
+    if (matchMedia(STACKED).matches) this.status.scrollIntoView();
+  }
+
+  /** Scrolls to a failure, or to the verdict unless the user has scrolled away from the status line. */
+  revealOutcome() {
+    const { top, bottom } = this.status.getBoundingClientRect();
     if (this.element.dataset.state === 'failed') this.status.scrollIntoView({ block: 'nearest' });
+    else if (bottom > 0 && top < innerHeight) this.revealProgress();
   }
 
   /**
@@ -207,34 +239,13 @@ export class Side {
     for (const line of lines) m.add(line);
     const [text, state] = m.status();
     this.say(text, state);
-    if (m.row) this.showVerdict(m);
+    if (m.row) this.showVerdict(m.row);
     this.page.onData();
   }
 
-  /** @param {RunModel} model */
-  showVerdict(model) {
-    const { row } = model;
-    /** @type {(label: string, value: string | number, name: string, unit?: string) => HTMLElement} */
-    const figure = (label, value, name, unit) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${value}`, unit ? ' ' : '', unit ? h('small', {}, unit) : ''));
-    const waits = row.waitMillis;
-    const { text, good } = headline(row);
-    this.verdict.replaceChildren(
-      h('p', { class: good ? 'met yes' : 'met no' }, h('b', {}, text), ' ', h('span', { class: 'observed' }, row.observed)),
-      h('p', { class: 'expected' }, h('span', {}, 'Expected: '), row.expected),
-      !model.isMeasured()
-        ? ''
-        : h(
-            'dl',
-            { class: 'figures' },
-            figure('loads', `${row.loads}`, 'loads'),
-            figure('concurrent', `${row.mostLoadsAtOnce}`, 'mostLoadsAtOnce'),
-            figure('stale', `${row.staleAnswers}`, 'staleAnswers'),
-            figure('wait p50', waits.p50, 'p50', 'ms'),
-            figure('wait p99', waits.p99, 'p99', 'ms'),
-            figure('wait max', waits.max, 'max', 'ms'),
-            figure('Redis cmds', row.redisCommands ?? '?', 'redisCommands'),
-          ),
-    );
+  /** @param {Row} row */
+  showVerdict(row) {
+    this.verdict.replaceChildren(...verdictOf(row));
     this.preview.hidden = true;
     this.verdict.hidden = false;
   }
@@ -253,6 +264,8 @@ export class Side {
       this.keys = `${keys}`;
       present(this.lanesChart.querySelector('.keys')).replaceChildren(...keys.map((name) => key(name, labelOf(name))));
     }
+    const halves = this.model.handWrittenAt ? Object.entries(HALVES) : [];
+    present(this.answersChart.querySelector('.keys')).replaceChildren(...halves.map(([name, label]) => key(name, label)));
     if (loads) {
       this.source.show(this.model, max.time, max.models);
       this.answers.show(this.model, max.answer);

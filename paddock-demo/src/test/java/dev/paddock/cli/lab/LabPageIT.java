@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.demo.LiveDemo;
 import dev.paddock.cli.demo.LivePlan;
+import dev.paddock.cli.demo.setup.Topology;
 import dev.paddock.cli.process.ChildProcesses;
 import dev.paddock.cli.process.Json;
 import java.awt.image.BufferedImage;
@@ -21,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -153,9 +155,25 @@ final class LabPageIT {
     return Objects.requireNonNull(server.findRun(Objects.requireNonNull(id)));
   }
 
+  /** Presses Run A on a page whose runs are mocked. */
+  private static MockedLab startMockedA(String settings) throws Exception {
+    open(settings);
+    MockedLab lab = new MockedLab(browser);
+    click(RUN_A);
+    return lab;
+  }
+
   private static String text(String selector) throws IOException, InterruptedException {
     return String.valueOf(
         browser.evaluate("document.querySelector('" + selector + "')?.textContent"));
+  }
+
+  /** Collects the text that is drawn from now on in the page's variable {@code written}. */
+  private static void recordCanvasText() throws IOException, InterruptedException {
+    browser.evaluate(
+        "window.written = []; const write = CanvasRenderingContext2D.prototype.fillText;"
+            + " CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {"
+            + " written.push(text); write.call(this, text, x, y); }; 1");
   }
 
   private static boolean showsPreview() throws IOException, InterruptedException {
@@ -209,12 +227,16 @@ final class LabPageIT {
     Map<?, ?> row = row(run);
     assertThat(showsPreview()).isFalse();
     assertThat(text("#side-a .observed")).isEqualTo(row.get("observed"));
-    assertThat(text("#side-a .expected")).isEqualTo("Expected: " + row.get("expected"));
+    boolean custom = run.plan().experiment().equals("free");
+    assertThat(text("#side-a .expected"))
+        .isEqualTo((custom ? "To pass: " : "Expected: ") + row.get("expected"));
     boolean slow =
         row.get("coldStart") instanceof Map<?, ?> cold && cold.get("missedTarget") != null;
     boolean met = Boolean.TRUE.equals(row.get("met"));
     String headline = text("#side-a .met b");
-    assertThat(headline.equals("✗ Not as expected")).as(headline).isEqualTo(!met);
+    assertThat(headline.equals(custom ? "✗ The run did not pass" : "✗ Not as expected"))
+        .as(headline)
+        .isEqualTo(!met);
     assertThat(headline.endsWith("; timing target missed")).as(headline).isEqualTo(met && slow);
     if (met && headline.matches("\\d.*")) {
       assertThat(headline).startsWith(row.get("loads") + " load");
@@ -272,6 +294,12 @@ final class LabPageIT {
     for (String name : List.of("p50", "p99", "max")) {
       assertThat(text("[data-figure=" + name + "]")).isEqualTo(waits.get(name) + " ms");
     }
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('[data-figure=loads]')]"
+                    + ".reduce((sum, e) => sum + Number(e.textContent), 0)"))
+        .as("the figures count every load that the charts draw")
+        .isEqualTo((int) told(marks(run), "LoadBegan"));
     if (run.plan().experiment().equals("free")) {
       assertThat(text("#history tr:last-child td.name"))
           .startsWith(text("#strategy-a option:checked"))
@@ -434,16 +462,20 @@ final class LabPageIT {
     assertThat(text("#side-b .status")).isEqualTo("Not run.");
   }
 
-  @Tag("full")
   @Test
-  void page_invalidRunSettings_showsTheReason() throws Exception {
-    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+  void killTheMaster_withoutPaddock_isRefusedInTheWordsOfTheForm() throws Exception {
+    open("a=free&sa=lock" + SMALL);
+    choose("fault", "failover");
+
     click(RUN_A);
-    awaitState("done");
+
     assertThat(text("#side-a .status"))
-        .startsWith("Not run. fault: failover needs the Paddock strategy");
-    // Clear the error that the browser logs for the rejected request.
-    browser.clearPageErrors();
+        .startsWith("The fault “kill the master” needs the strategy “Paddock”, because")
+        .isEqualTo(browser.evaluate(element("#fault-a") + ".validationMessage"));
+    assertFocusOn("#fault-a");
+    choose("strategy", "paddock");
+    assertThat(text("#side-a .status")).isEqualTo("Not run yet.");
+    assertThat(browser.evaluate(element("#fault-a") + ".validity.valid")).isEqualTo(true);
   }
 
   @Tag("full")
@@ -479,10 +511,7 @@ final class LabPageIT {
     Run run = runA("a=paddock-invalidated" + SMALL);
     Object counts = browser.evaluate("paddockLab.counts('a')");
     String html = (String) browser.evaluate("paddockLab.exportHtml()");
-    browser.evaluate(
-        "window.written = []; const write = CanvasRenderingContext2D.prototype.fillText;"
-            + " CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {"
-            + " written.push(text); write.call(this, text, x, y); }; 1");
+    recordCanvasText();
     String png = (String) browser.evaluate("paddockLab.exportPngData()");
     assertThat((List<?>) browser.evaluate("written"))
         .asInstanceOf(InstanceOfAssertFactories.list(String.class))
@@ -721,16 +750,15 @@ final class LabPageIT {
   @ParameterizedTest
   @ValueSource(strings = {"start", "end"})
   void refusal_inANarrowWindow_isInViewWithTheRunButton(String edge) throws Exception {
-    open("a=free&sa=lock&fa=failover&ta=sentinel" + SMALL);
+    open("a=free&sa=lock" + SMALL);
+    new MockedLab(browser).refuseRuns("too many runs are waiting: at most 4");
     browser.setViewport(360, 480, 1, false);
     browser.evaluate(element(RUN_A) + ".scrollIntoView({block: '" + edge + "'})");
 
     click(RUN_A);
     awaitState("done");
 
-    // Clear the error that the browser logs for the rejected request.
-    browser.clearPageErrors();
-    assertThat(text("#side-a .status")).startsWith("Not run. fault:");
+    assertThat(text("#side-a .status")).startsWith("Not run. too many runs");
     assertInView("#side-a .status");
     assertInView(RUN_A);
   }
@@ -748,5 +776,300 @@ final class LabPageIT {
     pressEnterOn("#stop");
     awaitState("done");
     assertFocusOn("#stop");
+  }
+
+  @Test
+  void waitFigures_ofARun_sayThatTheyLeaveOutTheLoad() throws Exception {
+    startMockedA("a=paddock-failover").sendRun(MockedLab.row("paddock-failover", 2335));
+
+    for (String name : List.of("p50", "p99", "max")) {
+      assertThat(text("div:has(> [data-figure=" + name + "]) dt"))
+          .isEqualTo("wait " + name + " beyond the load");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {360, 900, 1280})
+  void figures_withWaitsOfFiveDigits_keepApart(int width) throws Exception {
+    startMockedA("a=paddock-wait").sendRun(MockedLab.row("paddock-wait", 88_888));
+    browser.setViewport(width, 640, 1, false);
+
+    assertThat(
+            browser.evaluate(
+                """
+                (() => {
+                  const texts = [...document.querySelectorAll('.figures :is(dt, dd)')].map(e => {
+                    const range = document.createRange();
+                    range.selectNodeContents(e);
+                    return { e, box: range.getBoundingClientRect() };
+                  });
+                  const touch = (a, b) =>
+                    a.left < b.right + 10 && b.left < a.right + 10 && a.top < b.bottom && b.top < a.bottom;
+                  const edge = document.querySelector('.figures').getBoundingClientRect().right;
+                  return texts
+                    .filter(a => a.box.right > edge + 1
+                      || texts.some(b => a.e.parentNode !== b.e.parentNode && touch(a.box, b.box)))
+                    .map(a => a.e.textContent);
+                })()
+                """))
+        .isEqualTo(List.of());
+  }
+
+  @Test
+  void figures_ofAnAbortedRun_areLeftOut() throws Exception {
+    Map<String, Object> aborted = MockedLab.row("paddock-wait", 0);
+    aborted.putAll(Map.of("loads", 0, "mostLoadsAtOnce", 0, "met", false));
+
+    startMockedA("a=paddock-wait").sendRun(aborted);
+    awaitState("done");
+
+    assertThat(browser.evaluate("document.querySelectorAll('.figures').length")).isEqualTo(0);
+    assertThat(text("#history tr")).contains("–––––––");
+  }
+
+  @Test
+  void verdict_withAHandWrittenHalf_labelsTheFiguresOfEachHalf() throws Exception {
+    Map<String, Object> handWritten = MockedLab.row("", 20);
+    handWritten.put("loads", 2);
+    Map<String, Object> row = MockedLab.row("paddock-invalidated", 20);
+    row.put("handWritten", handWritten);
+
+    startMockedA("a=paddock-invalidated").sendRun(row);
+
+    assertThat(
+            browser.evaluate(
+                "[...document.querySelectorAll('.verdict h3, [data-figure=loads]')]"
+                    + ".map(e => e.textContent)"))
+        .isEqualTo(List.of("Paddock", "1", "Hand-written", "2"));
+  }
+
+  @Tag("full")
+  @Test
+  void invalidatedExperiment_handWrittenHalf_hasItsOwnLabelAndFigures() throws Exception {
+    open("a=paddock-invalidated" + SMALL);
+    recordCanvasText();
+
+    assertFigures(runA());
+
+    assertThat(text(".verdict h3:first-of-type")).isEqualTo("Paddock");
+    assertThat(text(".verdict h3:last-of-type")).isEqualTo("Hand-written");
+    assertThat(text(".figures:last-child [data-figure=loads]")).isEqualTo("2");
+    assertThat(text(".observed"))
+        .contains("DEL: " + text(".figures:last-child [data-figure=staleAnswers]") + " old of 20");
+    assertThat(text(".answers-chart .keys")).isEqualTo("PaddockHand-written");
+    assertThat(browser.evaluate("paddockLab.sides.a.answers.plot.data.slice(1).map(y => y.at(-1))"))
+        .isEqualTo(List.of(100, 100));
+    assertThat(browser.evaluate("['Paddock', 'Hand-written'].every(t => written.includes(t))"))
+        .isEqualTo(true);
+  }
+
+  @Test
+  void verdict_ofACustomRunWithoutProtection_agreesWithItsPreview() throws Exception {
+    Map<String, Object> row = MockedLab.row("free", 20);
+    row.put("met", false);
+
+    startMockedA("a=free&sa=unprotected").sendRun(row);
+
+    assertThat(text("#side-a .met.no b")).isEqualTo("✗ The run did not pass");
+    assertThat(text("#side-a .outcome")).contains("it should not pass");
+  }
+
+  @Tag("full")
+  @ParameterizedTest
+  @CsvSource({
+    "sa=unprotected&la=300, it should not pass, 10 of 10 answered",
+    "wa=give-up&la=1000&ea=150, the run does not pass, given a retry time"
+  })
+  void customRun_thatBreaksTheRule_doesNotPassAsItsPreviewSaid(
+      String choice, String warning, String observed) throws Exception {
+    Run run = runA("a=free&pa=2&ca=5&" + choice);
+
+    assertThat(text("#side-a .met.no b")).isEqualTo("✗ The run did not pass");
+    assertThat(text("#side-a .observed")).contains(observed);
+    assertThat(text("#side-a .outcome")).contains(warning);
+    assertPageShows(run);
+  }
+
+  @Test
+  void status_beforeAndBetweenAttempts_namesTheCurrentStep() throws Exception {
+    MockedLab lab = startMockedA("a=paddock-killed");
+
+    lab.send(List.of());
+    assertThat(text("#side-a .status")).isEqualTo("Preparing the run.");
+    lab.send(List.of(MockedLab.BEGUN, MockedLab.progress("Starting the processes.")));
+    assertThat(text("#side-a .status")).isEqualTo("Starting the processes.");
+    lab.send(List.of(MockedLab.BEGUN));
+    assertThat(text("#side-a .status")).startsWith("Running, attempt 2");
+  }
+
+  @Tag("full")
+  @Test
+  void status_ofARunAfterOneThatWasRetried_namesOnlyItsOwnSteps() throws Exception {
+    List<ProcessHandle> older = ProcessHandle.current().children().toList();
+    try (LabServer fresh = new LabServer(0)) {
+      browser.open(fresh.uri() + "#a=paddock-wait&pa=2&ca=5&la=4000&ea=1000");
+      awaitState("ready");
+      click(RUN_A);
+      browser.awaitTrue("paddockLab.counts('a').loads > 0", LIMIT);
+      Object lane = browser.evaluate("paddockLab.sides.a.model.loadList[0].lane");
+      ProcessHandle loader =
+          ProcessHandle.current()
+              .children()
+              .filter(child -> !older.contains(child))
+              .filter(child -> child.info().command().orElse("").endsWith("java"))
+              .sorted(Comparator.comparingLong(ProcessHandle::pid))
+              .toList()
+              .get("p0".equals(lane) ? 0 : 1);
+      signal("STOP", loader);
+      try {
+        browser.awaitTrue("paddockLab.counts('a').loads > 1", LIMIT);
+      } finally {
+        signal("CONT", loader);
+      }
+      awaitState("done");
+      assertThat(text("#side-a .observed")).contains("the machine was too busy");
+
+      choose("topology", "replicas");
+      // Record every step, although the page shows only the last of those that arrive together.
+      browser.evaluate(
+          """
+          window.shown = new Set();
+          const take = paddockLab.sides.a.take.bind(paddockLab.sides.a);
+          paddockLab.sides.a.take = lines => lines.forEach(line => {
+            take([line]);
+            shown.add(document.querySelector('#side-a .status').textContent);
+          });
+          true
+          """);
+      click(RUN_A);
+      browser.awaitTrue("shown.has('Running…')", LIMIT);
+
+      assertThat(browser.evaluate("[...shown].slice(0, 5)"))
+          .isEqualTo(
+              List.of(
+                  "Stopping the servers of the previous run.",
+                  "Starting Redis: " + Topology.REPLICAS.description() + ".",
+                  "Starting the processes.",
+                  "Warming up the processes.",
+                  "Running…"));
+    }
+    awaitState("done");
+  }
+
+  private static void signal(String name, ProcessHandle process) throws Exception {
+    String command = "kill -" + name + " " + process.pid();
+    assertThat(new ProcessBuilder("sh", "-c", command).start().waitFor()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"#side-a button.run, a", "#side-b button.run, b", "#both, a b"})
+  void run_inASmallWindow_keepsProgressStopAndVerdictInView(String button, String sides)
+      throws Exception {
+    open("a=free&b=free");
+    browser.setViewport(360, 640, 1, false);
+    MockedLab lab = new MockedLab(browser);
+    browser.evaluate(element(button) + ".scrollIntoView({block: 'end'})");
+
+    click(button);
+
+    String side = "";
+    for (String name : sides.split(" ", -1)) {
+      side = "#side-" + name;
+      lab.send(List.of(MockedLab.progress("Starting Redis.")));
+      assertInView(side + " .status");
+      assertInView("#stop");
+      lab.sendRun(MockedLab.row("free", 20));
+    }
+    awaitState("done");
+    assertInView(side + " .status");
+    assertInView(side + " .verdict");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"#html", "#png"})
+  void saveButton_beforeAnyRun_savesNothingAndSaysWhy(String button) throws Exception {
+    open("a=paddock-wait");
+    MockedLab lab = new MockedLab(browser);
+    browser.evaluate(
+        "window.saved = []; HTMLAnchorElement.prototype.click = function () {"
+            + " saved.push(this.download); }; true");
+
+    click(button);
+
+    assertThat(text("#note")).isEqualTo("There is nothing to save. Run an experiment first.");
+    assertThat(browser.evaluate(element(button) + ".ariaDisabled")).isEqualTo("true");
+    click(RUN_A);
+    lab.sendRun(MockedLab.row("paddock-wait", 20));
+    awaitState("done");
+    assertThat(text("#note")).isEmpty();
+    assertThat(browser.evaluate("saved")).isEqualTo(List.of());
+    assertThat(browser.evaluate(element(button) + ".ariaDisabled")).isEqualTo("false");
+    click(button);
+    browser.awaitTrue("saved.length === 1", LIMIT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"2000", "20", ""})
+  void lease_afterATypoInTheLoadIsCorrected_isTheOneThatTheUserChose(String typo) throws Exception {
+    open("a=paddock-wait");
+    choose("leaseMillis", "100");
+
+    choose("loadMillis", typo);
+    choose("loadMillis", "200");
+
+    assertThat(browser.evaluate(element("#leaseMillis-a") + ".value")).isEqualTo("100");
+  }
+
+  /** Without a pause, the first holder learns late that an invalidation revoked its lease. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void lanes_leaseTakenOverBeforeItsHolderKnows_drawOneHolderAtATime(boolean paused)
+      throws Exception {
+    MockedLab lab = startMockedA("a=free&fa=pause" + SMALL);
+    lab.send(
+        List.of(
+            MockedLab.BEGUN,
+            MockedLab.mark(0, "Asked", 100),
+            MockedLab.mark(0, "LeaseGranted", 110),
+            MockedLab.mark(0, paused ? "Paused" : "Invalidated", 150),
+            MockedLab.mark(1, "LeaseGranted", 320),
+            MockedLab.mark(0, paused ? "Resumed" : "Miss", 850),
+            MockedLab.mark(0, "LeaseLost", 860),
+            MockedLab.mark(0, "LeaseEnded", 1100),
+            MockedLab.mark(1, "LeaseEnded", 1150),
+            MockedLab.END));
+    awaitState("done");
+
+    Object gapInPixels =
+        browser.evaluate(
+            """
+            (async () => {
+              const color = getComputedStyle(document.documentElement).getPropertyValue('--lease');
+              const held = [];
+              const fill = CanvasRenderingContext2D.prototype.fillRect;
+              CanvasRenderingContext2D.prototype.fillRect = function (x, y, width, height) {
+                if (this.fillStyle === color.trim() && this.canvas.closest('.lanes')) held.push([x, x + width]);
+                fill.call(this, x, y, width, height);
+              };
+              paddockLab.redraw();
+              await new Promise(requestAnimationFrame);
+              return Math.round(held[1][0] - held[0][1]);
+            })()
+            """);
+
+    assertThat(gapInPixels).asInstanceOf(InstanceOfAssertFactories.INTEGER).isNotNegative();
+    assertThat(text("#side-a .lanes-chart .keys")).contains("after its lease was lost");
+  }
+
+  @Test
+  void lanes_afterANarrowWindowIsWidened_haveRoomForTheirNames() throws Exception {
+    MockedLab lab = startMockedA("a=paddock-wait");
+    browser.setViewport(360, 640, 1, false);
+    lab.sendRun(MockedLab.row("paddock-wait", 20));
+
+    browser.setViewport(1280, 900, 1, false);
+    browser.awaitTrue(element("#side-a .lanes canvas") + ".width > 480", LIMIT);
+
+    assertThat(browser.evaluate("paddockLab.sides.a.lanes.plot.bbox.left")).isEqualTo(88);
   }
 }
