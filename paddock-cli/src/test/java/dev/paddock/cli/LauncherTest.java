@@ -228,8 +228,10 @@ final class LauncherTest {
   void storePasswords_reachJava_butNotInTheOptionsThatItPrints(String variable, String command)
       throws Exception {
     String note = "#!/bin/sh\necho \"Picked up " + variable + ": $" + variable + "\" >&2\n";
-    String save = "printenv PADDOCK_KEY_STORE_PASSWORD PADDOCK_TRUST_STORE_PASSWORD > '%s'\n";
-    program("java", note + save.formatted(home.resolve("passwords")) + JAVA);
+    String save =
+        "printenv PADDOCK_KEY_STORE_PASSWORD PADDOCK_TRUST_STORE_PASSWORD > '%s'\n"
+            .formatted(home.resolve("passwords"));
+    program("java", note + save + JAVA);
     program("mvn", note + ": > paddock-cli/target/paddock.jar\n");
     Files.delete(home.resolve("paddock-cli/target/paddock.jar"));
     String options =
