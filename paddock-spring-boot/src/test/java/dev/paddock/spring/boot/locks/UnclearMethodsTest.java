@@ -134,6 +134,18 @@ final class UnclearMethodsTest {
     }
   }
 
+  static class Deposits {
+    @Leased(value = "account", key = "@tenant.id() + ':' + #p0", waitTime = "1s")
+    public void deposit(long id) {}
+  }
+
+  @Test
+  void keyThatRefersToABean_isRefused() {
+    assertThatThrownBy(() -> start(Deposits.class))
+        .hasStackTraceContaining("key refers to the bean @tenant")
+        .hasStackTraceContaining("Deposits.deposit()");
+  }
+
   @Test
   void keyedMethod_besideALockedJob_starts() {
     assertThatNoException().isThrownBy(() -> start(Orders.class, Report.class));
