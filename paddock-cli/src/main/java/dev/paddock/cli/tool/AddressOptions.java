@@ -174,6 +174,9 @@ public final class AddressOptions {
     if (message.contains("client certificate")) {
       return "pass the certificate with --cert and --key, or in the JVM's key store";
     }
+    if (message.contains("trust store knows the issuer")) {
+      return "if the issuer is your own, pass its certificate with --cacert";
+    }
     return message.contains("the user or the password")
             || message.contains("wants a password")
             || message.contains("a user and no password")

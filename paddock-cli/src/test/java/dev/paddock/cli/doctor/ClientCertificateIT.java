@@ -148,6 +148,13 @@ final class ClientCertificateIT {
         doctor(uri, files(SelfSignedCertificate.in(folder))), "refuses the client certificate");
   }
 
+  @Test
+  void unknownIssuerOfTheServer_namesTheOption() {
+    Ran ran = Ran.run(new LeaseCommand(), "show", "x", "--redis", uri, "--timeout=1m");
+
+    assertThat(ran.all().replaceAll("\\s+", " ")).contains("pass its certificate with --cacert");
+  }
+
   private static void assertBlames(Ran ran, String cause) {
     assertThat(ran.all().replaceAll("\\s+", " "))
         .contains(cause, ADVICE)
