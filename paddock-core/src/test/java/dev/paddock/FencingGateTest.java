@@ -99,7 +99,7 @@ final class FencingGateTest {
     List<FenceOutcome> outcome = new ArrayList<>();
     Thread stale = new Thread(() -> outcome.add(pass(33, "a")));
     stale.start();
-    while (stale.getState() != Thread.State.WAITING) {
+    while (stale.getState() != Thread.State.BLOCKED) {
       Thread.onSpinWait();
     }
     go.countDown();
