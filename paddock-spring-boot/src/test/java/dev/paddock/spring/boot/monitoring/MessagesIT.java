@@ -362,20 +362,18 @@ final class MessagesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 0, false", "false, 10, false", "true, 0, false", "true, 10, true"})
-  void tenantPrefixBean_warnsOfAReplacedManager_onlyWithEnableCachingAndAnotherSetting(
-      boolean enablesCaching, int ttlMinutes, boolean warns, CapturedOutput log) {
+  @ValueSource(booleans = {false, true})
+  void tenantPrefixBean_warnsOfAReplacedManager_onlyWithEnableCaching(
+      boolean enablesCaching, CapturedOutput log) {
     RedisCacheConfiguration prefixed =
         RedisCacheConfiguration.defaultCacheConfig().computePrefixWith(name -> "north:" + name);
     Contexts.runner(redis.port())
         .withUserConfiguration(enablesCaching ? Caching.class : Object.class)
-        .withBean(
-            RedisCacheConfiguration.class,
-            () -> ttlMinutes == 0 ? prefixed : prefixed.entryTtl(Duration.ofMinutes(ttlMinutes)))
+        .withBean(RedisCacheConfiguration.class, () -> prefixed)
         .run(context -> {
           assertThat(context).hasSingleBean(PaddockCacheManager.class);
           assertThat(log.getAll().contains("configures with a RedisCacheConfiguration bean."))
-              .isEqualTo(warns);
+              .isEqualTo(enablesCaching);
         });
   }
 
