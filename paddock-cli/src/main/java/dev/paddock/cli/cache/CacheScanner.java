@@ -324,7 +324,7 @@ final class CacheScanner {
         if (head == null && exists(master, keys.get(i))) {
           counts[2] += first ? 1 : 0;
         } else if (head == null
-            ? first && !hasEvictionMark(master, keys.get(i))
+            ? first && mayBeLoading(master, keys.get(i))
             : head.loadStartMillis() <= loadedUntil) {
           counts[head == null ? 1 : 0]++;
           ended.add(store.invalidate(keys.get(i), 0).toCompletableFuture());
@@ -341,15 +341,15 @@ final class CacheScanner {
     return master.sync().exists(key.bytes()) > 0;
   }
 
-  /** Returns whether a key has just been invalidated, and no load has begun since. */
-  private static boolean hasEvictionMark(
+  /** A scan also lists the marks of its own invalidations, which may have expired by now. */
+  private static boolean mayBeLoading(
       StatefulRedisConnection<byte[], byte[]> master, StoreKey key) {
     try {
       byte[] record = master.sync().get(StoredForm.fillLeaseKey(key));
-      return record != null && StoredForm.isEvictionMark(record);
+      return record != null && !StoredForm.isEvictionMark(record);
     } catch (RedisCommandExecutionException e) {
       rethrowUnlessWrongType(e);
-      return false;
+      return true;
     }
   }
 

@@ -4,6 +4,7 @@
  */
 package dev.paddock.cli.cache;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -18,9 +19,11 @@ import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
+import dev.paddock.testkit.internal.CloudRedisProxy;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -255,6 +258,30 @@ final class CacheToolIT {
               invalidate("posts[2]", "--all", "--delete", "--yes", "--scan-keys=1", at[0], at[1])
                   .outcome())
           .isIn(CacheInvalidateCommand.Outcome.INVALIDATED, CacheInvalidateCommand.Outcome.PARTLY);
+    }
+  }
+
+  @Test
+  void deleteAll_markThatExpiresDuringTheScan_isNoLoad() throws Exception {
+    try (RedisServerProcess server = RedisServerProcess.start();
+        CloudRedisProxy proxy = new CloudRedisProxy(server.port());
+        Paddock paddock = Paddock.connect(server.uri())) {
+      paddock.<String, String>cache("posts", Codecs.string()).build().put("1", "old");
+      String mark =
+          new String(StoredForm.fillLeaseKey(StoreKey.of("posts:2".getBytes(UTF_8))), UTF_8);
+      server.console().command("SET", mark, "E");
+      proxy.commandRewriter =
+          words -> {
+            if (words.equals(List.of("GET", mark))) {
+              server.console().command("DEL", mark);
+            }
+            return words;
+          };
+
+      var deleted = invalidate("posts", "--all", "--delete", "--yes", "--redis=" + proxy.uri());
+
+      assertThat(server.console().command("GET", mark)).isNull();
+      assertThat(deleted.text()).isEqualTo("posts: 1 value deleted");
     }
   }
 
