@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -117,7 +118,6 @@ final class AdviceTest {
     final List<CacheEvent> events = new ArrayList<>();
     final List<Double> loadStarts = new ArrayList<>();
     final List<Double> waits = new ArrayList<>();
-    final List<Double> missedAt = new ArrayList<>();
     double loadSeconds;
 
     Fleet(int processes, UnaryOperator<CacheBuilder<String, String>> options) {
@@ -156,7 +156,6 @@ final class AdviceTest {
           .getAsync("key")
           .whenComplete((value, error) -> {
             if (now() - began > 0.001) {
-              missedAt.add(began);
               waits.add(now() - began);
             }
           });
@@ -220,8 +219,10 @@ final class AdviceTest {
     // Allow four standard errors. One cycle's standard deviation is about 1.3 load times.
     assertThat(ttl + load - cycle)
         .isCloseTo(advice.refreshLeadSeconds(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
-    double met = fleet.waits.isEmpty() ? 0 : met(fleet);
-    assertThat(met)
+    // A load ends after the expiry if it starts more than one TTL after the previous one.
+    double lateLoads =
+        IntStream.range(1, starts.size()).filter(i -> starts.get(i) - starts.get(i - 1) > ttl).count();
+    assertThat(lateLoads / (starts.size() - 1))
         .isCloseTo(
             advice.missProbability(1),
             within(
@@ -229,19 +230,6 @@ final class AdviceTest {
                     + 4
                         * Math.sqrt(
                             advice.missProbability(1) * (1 - advice.missProbability(1)) / 150)));
-  }
-
-  /** Returns the fraction of loads during which at least one caller had a cache miss. */
-  private static double met(Fleet fleet) {
-    int waves = 0;
-    double last = Double.NEGATIVE_INFINITY;
-    for (double at : fleet.missedAt.stream().sorted().toList()) {
-      if (at - last > fleet.loadSeconds) {
-        waves++;
-        last = at;
-      }
-    }
-    return (waves - 1.0) / (fleet.loadStarts.size() - 1);
   }
 
   @Test
