@@ -221,7 +221,9 @@ final class AdviceTest {
         .isCloseTo(advice.refreshLeadSeconds(1) - late, within(4 * 1.3 * load / Math.sqrt(150)));
     // A load ends after the expiry if it starts more than one TTL after the previous one.
     double lateLoads =
-        IntStream.range(1, starts.size()).filter(i -> starts.get(i) - starts.get(i - 1) > ttl).count();
+        IntStream.range(1, starts.size())
+            .filter(i -> starts.get(i) - starts.get(i - 1) > ttl)
+            .count();
     assertThat(lateLoads / (starts.size() - 1))
         .isCloseTo(
             advice.missProbability(1),
