@@ -139,9 +139,14 @@ final class NoLostValue implements Invariant {
             .filter(other -> !isOver(history, other, load.start))
             .toList();
     // A load that evicts its own key still stores its value, unless another call overlaps it.
-    return overlapping.stream().noneMatch(other -> other.action.isWrite())
+    return overlapping.stream().noneMatch(other -> stopsLoads(history, other))
         || overlapping.stream().allMatch(other -> isOwnEviction(history, other, load))
         || overlapping.stream().allMatch(other -> isEarlierInTransaction(history, other, load));
+  }
+
+  /** A delete that Paddock sees stops a load as an eviction does. */
+  private static boolean stopsLoads(History history, Call call) {
+    return call.action.isWrite() || new Ordering(history).isWatchedDelete(call);
   }
 
   private static boolean isEarlierInTransaction(History history, Call call, Call load) {

@@ -48,6 +48,11 @@ final class NoStaleAnswer implements Invariant {
   private static boolean fences(History history, Call write, Call load, Call read) {
     Ordering order = new Ordering(history);
     if (write.is(Kind.DELETE)) {
+      // As in plain Spring, a load that deletes its own key stores its value. No load confirms a
+      // refresh.
+      if (load.refreshed && load.equals(write.parent)) {
+        return false;
+      }
       if (new Confirmations(history).keepFrom(read, load, write)) {
         return true;
       }

@@ -73,14 +73,16 @@ final class NothingLeft implements Invariant {
   /**
    * Whether the record may belong to an unconfirmed value, and so last as long as a receipt. That
    * happens after a plain delete, after an unprotected instance's write, after a fault, and after a
-   * load that found the mark of its key's eviction.
+   * load that found the mark of an eviction, a rollback or a clear.
    */
   private static boolean mayBeUnconfirmed(History history, LeaseRecord left) {
     return !history.application.healthy()
         || callsOfCache(history, left)
             .anyMatch(call ->
                 call.is(Kind.DELETE)
-                    || (call.is(Kind.EVICT) && left.name().endsWith(":" + call.action.redisKey()))
+                    || call.is(Kind.CLEAR)
+                    || ((call.is(Kind.EVICT) || (call.stores() && call.isUndone()))
+                        && left.name().endsWith(":" + call.action.redisKey()))
                     || (call.action.isWrite() && !history.modes.wasOnFor(call)));
   }
 

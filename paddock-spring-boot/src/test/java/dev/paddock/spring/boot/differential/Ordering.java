@@ -81,12 +81,16 @@ final class Ordering {
         .filter(call -> call.stores() || call.step.is(Step.Trait.VETOED));
   }
 
-  /** Whether a plain delete certainly reached Paddock, whose instance must know the cache. */
+  /** Whether a plain delete certainly reached Paddock, with all the guarantees of an eviction. */
   boolean isSeenDelete(Call call) {
+    return application.setup().isDirect() && isWatchedDelete(call);
+  }
+
+  /** Whether a plain delete went through an instance on which Paddock knows the cache. */
+  boolean isWatchedDelete(Call call) {
     return call.is(Kind.DELETE)
         && history.withPaddock
         && application.healthy()
-        && application.setup().isDirect()
         && history
             .touching(call.action)
             .filter(earlier -> earlier.action.instance() == call.action.instance())
