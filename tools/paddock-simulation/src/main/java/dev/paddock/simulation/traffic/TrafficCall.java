@@ -89,6 +89,9 @@ final class TrafficCall {
   /** Whether this is the first load after an eviction or clear, which a second may replace. */
   boolean followsEviction;
 
+  /** Whether this is the second load after an eviction or clear. */
+  boolean isSecondLoad;
+
   /** Whether the application did not write the value, because a second load was certain. */
   boolean discarded;
 

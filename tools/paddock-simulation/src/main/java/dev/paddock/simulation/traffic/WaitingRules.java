@@ -100,7 +100,12 @@ final class WaitingRules {
         // Once in a wait, the first and the second load after an eviction count as one.
         awaitsSecondLoad = true;
       } else if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
-        lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
+        if (!awaitsSecondLoad && lost > 0 && last.isSecondLoad) {
+          // The same holds if the call arrived after the first load, or that load was cancelled.
+          awaitsSecondLoad = true;
+        } else if (awaited.stream().noneMatch(load -> load.hasFailed() || mayBeHedged(load))) {
+          lost++;
+        }
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         if (!hasUnconfirmedHedge(last)) {
           world.reportViolation(

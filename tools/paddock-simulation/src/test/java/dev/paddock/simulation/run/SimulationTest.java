@@ -94,6 +94,7 @@ final class SimulationTest {
     "OUTBOX, 390407368843, d4efeaa2, a process that waits for the database is not closed",
     "MIXED, 1003626, 536360bb, an unshared load that Redis has refused reports no lease",
     "DELETES, 36, 65f045eb, a discard ends the epoch just before a load that has borrowed it",
+    "DELETES, 1000980, cb3a20e4, a waiter sees three cancelled loads, one of which is not counted",
     "LEASE, 1000641, d517defb, the wall clock jumps forward during an extension",
     "LIMIT, 708627781237, fe4a81b3, a subscription that failed during a partition is retried",
     "LIMIT, 606394916438, 2dcc73a5, a permit is reserved while others are held idle",
