@@ -328,7 +328,8 @@ final class BenchmarkIT {
           .isFinite();
     }
     assertThat(paddock(report, "spring-wait", "errors")).isZero();
-    assertThat(paddock(report, "spring-wait", "hung Redis, max")).isEqualTo(1);
+    // Callers that arrive during the first load share a second, as Redis cannot rule out a write.
+    assertThat(paddock(report, "spring-wait", "hung Redis, max")).isBetween(1.0, 2.0);
     assertThat(baseline(report, "spring-wait", "hung Redis, max")).isEqualTo(10);
   }
 
