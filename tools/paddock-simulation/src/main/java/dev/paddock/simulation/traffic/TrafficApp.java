@@ -38,10 +38,8 @@ import dev.paddock.simulation.world.Scheduler;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -71,9 +69,6 @@ final class TrafficApp {
 
   /** When Redis last executed a lease request from this process, by key. */
   final Map<String, Long> lastLeaseRequests = new HashMap<>();
-
-  /** The keys for which Redis has just granted this process the second load after a write. */
-  final Set<String> secondLoadKeys = new HashSet<>();
 
   private boolean lastReadSucceeded = true;
 
@@ -403,7 +398,7 @@ final class TrafficApp {
           lastLeaseRequests.getOrDefault(redisKey, -1L) >= now() - TrafficHistory.TOLERANCE_NANOS;
       call.lastReadSucceeded = lastReadSucceeded;
       followsUnseenDelete = load != null && load.isGranted() && load.grant().followsUnseenDelete();
-      call.isSecondLoad = secondLoadKeys.remove(redisKey) && call.askedForLease;
+      call.isSecondLoad = load != null && load.isGranted() && load.grant().isSecondLoad();
       pod.trace(() -> arrival.name() + " LOADS " + redisKey);
       CompletableFuture<Boolean> query = world.source.query(arrival.workNanos(), this::readRow);
       boolean goesOn = arrival.fate() == PlannedOutcome.LEAVES && load != null && load.isGranted();

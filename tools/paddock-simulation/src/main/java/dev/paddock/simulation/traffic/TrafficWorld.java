@@ -459,9 +459,6 @@ final class TrafficWorld extends FleetWorld {
         app.lastLeaseRequests.put(key, scheduler.now());
         if (RedisText.words(reply).contains("GRANTED")) {
           history.recordLeaseGrant(key, scheduler.now());
-          if (RedisText.words(reply).get(6).endsWith("S")) {
-            app.secondLoadKeys.add(key);
-          }
         }
       } else if (RedisText.name(request).equals("RELEASE")) {
         long askedAt = app.lastLeaseRequests.getOrDefault(key, -1L);

@@ -96,16 +96,16 @@ final class WaitingRules {
         missedAnOutcome = true;
         continue;
       }
-      if (!awaitsSecondLoad && awaited.stream().anyMatch(load -> load.followsEviction)) {
+      boolean mayBeLost = signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome);
+      // A call sees only the second load if it arrived after the first, or that one was cancelled.
+      boolean followsEviction =
+          awaited.stream().anyMatch(load -> load.followsEviction)
+              || (mayBeLost && lost > 0 && last.isSecondLoad);
+      if (!awaitsSecondLoad && followsEviction) {
         // Once in a wait, the first and the second load after an eviction count as one.
         awaitsSecondLoad = true;
-      } else if (signalled || awaited.stream().anyMatch(this::mayLackUsableOutcome)) {
-        if (!awaitsSecondLoad && lost > 0 && last.isSecondLoad) {
-          // The same holds if the call arrived after the first load, or that load was cancelled.
-          awaitsSecondLoad = true;
-        } else if (awaited.stream().noneMatch(load -> load.hasFailed() || mayBeHedged(load))) {
-          lost++;
-        }
+      } else if (mayBeLost) {
+        lost += awaited.stream().anyMatch(load -> load.hasFailed() || mayBeHedged(load)) ? 0 : 1;
       } else if (awaited.stream().noneMatch(TrafficCall::hasFailed)) {
         if (!hasUnconfirmedHedge(last)) {
           world.reportViolation(
