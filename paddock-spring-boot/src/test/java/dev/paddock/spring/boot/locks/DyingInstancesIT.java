@@ -22,6 +22,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,6 +37,8 @@ import org.springframework.scheduling.annotation.Scheduled;
 @Timeout(900)
 final class DyingInstancesIT {
   private static final Duration STARTUP = Duration.ofSeconds(75);
+  private static final int JOBS = 3;
+  private static final Pattern SCRIPT_CALLS = Pattern.compile("cmdstat_evalsha:calls=(\\d+)");
 
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final Instant stoppedTick = Instant.now().plus(STARTUP).truncatedTo(ChronoUnit.SECONDS);
@@ -118,6 +121,14 @@ final class DyingInstancesIT {
         .toList();
   }
 
+  private long scriptCalls() {
+    return SCRIPT_CALLS
+        .matcher(redis.console().text("INFO", "commandstats"))
+        .results()
+        .mapToLong(calls -> Long.parseLong(calls.group(1)))
+        .sum();
+  }
+
   @Test
   void stopAcrossATickAndKillDuringARun_areReported_andCaughtUpOnce() throws Exception {
     start(3);
@@ -125,13 +136,13 @@ final class DyingInstancesIT {
         .atMost(STARTUP)
         .until(() ->
             redis.console().command("KEYS", "*@jobs.*") instanceof List<?> keys
-                && keys.size() == 3);
+                && keys.size() == JOBS);
     for (Process process : processes) {
       process.destroy();
       process.waitFor();
     }
     assertThat(Instant.now()).as("all have stopped").isBefore(stoppedTick);
-    Thread.sleep(Duration.between(Instant.now(), stoppedTick));
+    await().atMost(STARTUP).until(() -> Instant.now().isAfter(stoppedTick));
     start(3);
 
     await().atMost(STARTUP.multipliedBy(2)).until(() -> !lines("hanging in").isEmpty());
@@ -145,8 +156,9 @@ final class DyingInstancesIT {
     await()
         .atMost(Duration.between(Instant.now(), killed.plusSeconds(210)))
         .until(() -> !lines("ran killed").isEmpty() && !lines("ran stopped").isEmpty());
-    // Give each instance another check, in which it could repeat a job.
-    Thread.sleep(Duration.ofSeconds(35));
+    // Each check sends a script for each job. Await two more, in which a job could be repeated.
+    long scripts = scriptCalls() + 2 * JOBS * processes.stream().filter(Process::isAlive).count();
+    await().atMost(STARTUP.multipliedBy(2)).until(() -> scriptCalls() >= scripts);
 
     assertThat(lines(""))
         .filteredOn(line -> line.startsWith("ran "))
