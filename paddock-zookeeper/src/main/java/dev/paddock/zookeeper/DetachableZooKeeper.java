@@ -15,6 +15,7 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.jspecify.annotations.Nullable;
 
 /** A client that can disconnect without closing its session, so that its locks stay held. */
 @SuppressWarnings("try") // ZooKeeper.close() declares InterruptedException.
@@ -94,6 +95,16 @@ final class DetachableZooKeeper extends ZooKeeper {
     private final Object lock = new Object();
     private final Set<DetachableZooKeeper> clients = new HashSet<>();
     private boolean closed;
+    private @Nullable IOException failure;
+
+    /** Throws if a client could not be created, which Curator only logs. */
+    void rethrowFailure() throws IOException {
+      synchronized (lock) {
+        if (failure != null) {
+          throw failure;
+        }
+      }
+    }
 
     /** Returns false once closed, or if the application gave Curator another ZookeeperFactory. */
     boolean isInUse() {
@@ -135,13 +146,19 @@ final class DetachableZooKeeper extends ZooKeeper {
         if (closed) {
           throw new IllegalStateException("the lease store on ZooKeeper is closed");
         }
-        DetachableZooKeeper client =
-            new DetachableZooKeeper(
-                servers,
-                sessionTimeout,
-                watcher,
-                readOnly,
-                config == null ? new ZKClientConfig() : config);
+        DetachableZooKeeper client;
+        try {
+          client =
+              new DetachableZooKeeper(
+                  servers,
+                  sessionTimeout,
+                  watcher,
+                  readOnly,
+                  config == null ? new ZKClientConfig() : config);
+        } catch (IOException e) {
+          failure = e;
+          throw e;
+        }
         clients.removeIf(former -> !former.getState().isAlive());
         clients.add(client);
         return client;

@@ -63,6 +63,9 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
           "the application's ZooKeeper client is closed or has not been started: start it first");
     }
     try {
+      if (ownFactory != null) {
+        ownFactory.rethrowFailure();
+      }
       if (!client.blockUntilConnected(
           (int) Math.max(1, options.connectTimeout().toMillis()), TimeUnit.MILLISECONDS)) {
         throw StoreFailures.noEffect(
@@ -94,19 +97,21 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     if (error instanceof StoreException known) {
       return known;
     }
-    boolean denied = error instanceof KeeperException.NoAuthException;
     return PermissionDeniedException.markIf(
-        denied,
+        error instanceof KeeperException.NoAuthException,
         StoreFailures.noEffect(
-            "ZooKeeper at "
-                + this
-                + " can't be opened: "
-                + error.getMessage()
-                + (denied
-                    ? "; nodes belong to the user who made them first: connect as that user, have"
-                        + " an administrator remove or reassign them, or use another path in the URI"
-                    : ""),
+            "ZooKeeper at " + this + " can't be opened: " + error.getMessage() + adviceOn(error),
             error));
+  }
+
+  private static String adviceOn(Exception error) {
+    if (error instanceof KeeperException.NoAuthException) {
+      return "; nodes belong to the user who made them first: connect as that user, have an"
+          + " administrator remove or reassign them, or use another path in the URI";
+    }
+    return error.getCause() instanceof NoClassDefFoundError
+        ? "; for TLS, add io.netty:netty-handler and io.netty:netty-transport-classes-epoll"
+        : "";
   }
 
   private static void createParents(CuratorFramework client, String parent) throws Exception {

@@ -5,6 +5,7 @@
 package dev.paddock.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.ExtensionOutcome;
@@ -12,6 +13,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
+import dev.paddock.StoreException;
 import dev.paddock.spi.LeaseRequest;
 import dev.paddock.spi.LeaseStore;
 import dev.paddock.spi.LeaseStoreFactory;
@@ -28,6 +30,7 @@ import org.apache.curator.retry.RetryOneTime;
 import org.apache.curator.test.TestingServer;
 import org.apache.curator.utils.DefaultZookeeperFactory;
 import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.client.ZKClientConfig;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -70,6 +73,20 @@ final class ZooKeeperOperationsIT {
 
   private static String uri() {
     return "zookeeper://" + server.getConnectString();
+  }
+
+  @Test
+  void connect_forTlsWithoutNetty_saysWhatToAdd() {
+    ZKClientConfig config = new ZKClientConfig();
+    config.setProperty(
+        ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+    LeaseLock.Builder lock =
+        lock(ZooKeeperLeases.connect(uri(), options -> options.zkClientConfig(config)));
+
+    assertThatThrownBy(lock::build)
+        .isInstanceOf(StoreException.class)
+        .hasMessageContaining("io.netty:netty-handler")
+        .hasRootCauseInstanceOf(ClassNotFoundException.class);
   }
 
   @ParameterizedTest
