@@ -100,18 +100,22 @@ final class ZooKeeperLeaseStoreFactory implements LeaseStoreFactory {
     return PermissionDeniedException.markIf(
         error instanceof KeeperException.NoAuthException,
         StoreFailures.noEffect(
-            "ZooKeeper at " + this + " can't be opened: " + error.getMessage() + adviceOn(error),
-            error));
+            "ZooKeeper at " + this + " can't be opened: " + describe(error), error));
   }
 
-  private static String adviceOn(Exception error) {
+  private static String describe(Exception error) {
     if (error instanceof KeeperException.NoAuthException) {
-      return "; nodes belong to the user who made them first: connect as that user, have an"
+      return error.getMessage()
+          + "; nodes belong to the user who made them first: connect as that user, have an"
           + " administrator remove or reassign them, or use another path in the URI";
     }
-    return error.getCause() instanceof NoClassDefFoundError
-        ? "; for TLS, add io.netty:netty-handler and io.netty:netty-transport-classes-epoll"
-        : "";
+    for (Throwable cause = error; cause != null; cause = cause.getCause()) {
+      if (cause instanceof NoClassDefFoundError && cause.toString().contains("netty")) {
+        return "TLS needs io.netty:netty-handler and io.netty:netty-transport-classes-epoll: add"
+            + " both to your dependencies";
+      }
+    }
+    return String.valueOf(error.getMessage());
   }
 
   private static void createParents(CuratorFramework client, String parent) throws Exception {

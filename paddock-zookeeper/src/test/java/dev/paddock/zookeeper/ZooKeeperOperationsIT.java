@@ -75,17 +75,20 @@ final class ZooKeeperOperationsIT {
     return "zookeeper://" + server.getConnectString();
   }
 
-  @Test
-  void connect_forTlsWithoutNetty_saysWhatToAdd() {
+  @ParameterizedTest
+  @CsvSource({
+    "zookeeper.clientCnxnSocket, org.apache.zookeeper.ClientCnxnSocketNetty",
+    "zookeeper.client.secure, true"
+  })
+  void connect_forTlsWithoutNetty_saysWhatToAdd(String property, String value) {
     ZKClientConfig config = new ZKClientConfig();
-    config.setProperty(
-        ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+    config.setProperty(property, value);
     LeaseLock.Builder lock =
         lock(ZooKeeperLeases.connect(uri(), options -> options.zkClientConfig(config)));
 
     assertThatThrownBy(lock::build)
         .isInstanceOf(StoreException.class)
-        .hasMessageContaining("io.netty:netty-handler")
+        .hasMessageContaining("can't be opened: TLS needs io.netty:netty-handler")
         .hasRootCauseInstanceOf(ClassNotFoundException.class);
   }
 
