@@ -192,7 +192,8 @@ const WARNINGS = {
   unprotected: 'Without protection it should not pass, because each caller that misses loads.',
   'in-process': 'Without a fault it should not pass, because each process loads.',
   'check-then-set': 'It should not pass, because several callers take this lock at the same time.',
-  recipe: 'If the lock expires during the load, another caller loads too.',
+  recipe: 'If the lock expires during the load, another caller loads too. After an invalidation during the load, callers get the old value.',
+  lock: 'If the lock expires during the load, two loads overlap.',
   'give-up': 'A caller that waits longer than the lease gets no value, and then the run does not pass.',
 };
 

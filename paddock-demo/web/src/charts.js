@@ -241,7 +241,7 @@ export class Lanes {
           ctx.fillStyle = css('--lease');
           ctx.fillRect(from, y, Math.max(2 * dpr, wide), thick);
           ctx.fillStyle = css('--paper');
-          for (const renewed of lease.renewed.filter((at) => at <= bar.to)) ctx.fillRect(x(model.time(renewed)) - dpr / 2, y, dpr, thick);
+          for (const renewed of lease.renewed.filter((at) => at >= bar.from && at <= bar.to)) ctx.fillRect(x(model.time(renewed)) - dpr / 2, y, dpr, thick);
         } else {
           ctx.strokeStyle = css(OUTLINES[bar.kind]);
           ctx.lineWidth = dpr;

@@ -124,13 +124,19 @@ export class RunModel {
     const successors = this.leaseList.filter((l) => l.cell === lease.cell && l.began > lease.began);
     const over = Math.min(lease.lost || lease.ended || Infinity, ...successors.map((l) => l.began));
     const pause = this.pauses.find((p) => p.lane === lease.lane && p.from >= lease.began && p.from < over);
+    const heldUntil = Math.min(over, this.end);
     const bars = [];
+    let lapsedFrom = over;
     if (pause) {
       const lastRenewal = lease.renewed.findLast((at) => at <= pause.from) ?? lease.began;
-      bars.push({ kind: 'expiring', from: pause.from, to: Math.min(over, lastRenewal + this.settings.leaseMillis * MS) });
+      const expiry = lastRenewal + this.settings.leaseMillis * MS;
+      const regained = pause.to < expiry ? pause.to : lease.renewed.find((at) => at >= pause.to);
+      bars.push({ kind: 'expiring', from: pause.from, to: Math.min(over, expiry, pause.to) });
+      if (regained && regained < over) bars.push({ kind: 'lease', from: regained, to: heldUntil });
+      else lapsedFrom = pause.to;
     }
-    bars.push({ kind: 'lapsed', from: pause?.to ?? over, to: lease.ended });
-    const held = { kind: 'lease', from: lease.began, to: pause?.from ?? Math.min(over, this.end) };
+    bars.push({ kind: 'lapsed', from: lapsedFrom, to: lease.ended });
+    const held = { kind: 'lease', from: lease.began, to: pause?.from ?? heldUntil };
     return [held, ...bars.filter((bar) => bar.to > bar.from)];
   }
 

@@ -150,9 +150,8 @@ export class Side {
     const possible = topologiesOf(s, experimentOf(s));
     if (!possible.includes(s.topology)) s.topology = possible[0];
     if (name === 'leaseMillis') this.chosenLeaseMillis = s.leaseMillis;
-    if (name === 'loadMillis' || name === 'experiment') {
-      s.leaseMillis = this.chosenLeaseMillis;
-      if (s.experiment !== 'free') s.leaseMillis = fitLease(s);
+    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) {
+      s.leaseMillis = fitLease({ ...s, leaseMillis: this.chosenLeaseMillis });
     }
     this.sync();
     this.page.onChange();

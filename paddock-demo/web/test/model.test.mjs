@@ -144,6 +144,16 @@ test('a paused holder has its lease until the pause, and loads without it afterw
   ]);
 });
 
+test('a paused holder has its lease again if it resumes in time, or once it renews the lease', () => {
+  const bars = (leaseMillis) => {
+    const model = new RunModel({ ...DEFAULTS, leaseMillis });
+    [begun, mark('LeaseGranted', 2000), mark('Paused', 3000), mark('Resumed', 6000), mark('LeaseRenewed', 7000), mark('LeaseEnded', 9000)].forEach((line) => model.add(line));
+    return model.barsOf(model.leaseList[0]).map(({ kind, from, to }) => `${kind} ${from}-${to}`);
+  };
+  assert.deepEqual(bars(5), ['lease 2000-3000', 'expiring 3000-6000', 'lease 6000-9000']);
+  assert.deepEqual(bars(3), ['lease 2000-3000', 'expiring 3000-5000', 'lease 7000-9000']);
+});
+
 test('the two holders of a lock after a failover are both shown', () => {
   const model = new RunModel(DEFAULTS, false);
   const of = (c) => ({ p: -1, c });

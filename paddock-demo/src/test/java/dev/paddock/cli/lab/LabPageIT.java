@@ -1020,6 +1020,29 @@ final class LabPageIT {
     assertThat(browser.evaluate(element("#leaseMillis-a") + ".value")).isEqualTo("100");
   }
 
+  @Test
+  void lease_afterASwitchToACustomRun_staysAsShown() throws Exception {
+    open("a=paddock-wait");
+    choose("leaseMillis", "100");
+    choose("loadMillis", "2000");
+    Object shown = browser.evaluate(element("#leaseMillis-a") + ".value");
+
+    choose("experiment", "free");
+
+    assertThat(browser.evaluate(element("#leaseMillis-a") + ".value"))
+        .isEqualTo(shown)
+        .isNotEqualTo("100");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lock, If the lock expires", "recipe, After an invalidation"})
+  void preview_ofACustomRunWithAPlainLock_saysWhatBreaksTheRule(String strategy, String warning)
+      throws Exception {
+    open("a=free&sa=" + strategy);
+
+    assertThat(text("#side-a .outcome")).contains(warning);
+  }
+
   /** Without a pause, the first holder learns late that an invalidation revoked its lease. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
