@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.AdoptableCacheWriter;
+import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -40,7 +41,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.interceptor.SimpleKey;
@@ -317,7 +317,7 @@ final class AdoptedLifecycleIT {
     CacheStatisticsCollector statistics = CacheStatisticsCollector.create();
 
     assertThat(SpringInternals.writesInBackground(keys))
-        .isEqualTo(!SpringBootVersion.getVersion().startsWith("3."));
+        .isEqualTo(Contexts.LETTUCE_WRITES_IN_BACKGROUND);
     assertThat(SpringInternals.statistics(keys.withStatisticsCollector(statistics)))
         .isSameAs(statistics);
     assertThat(SpringInternals.scanBatchSize(keys)).isZero();

@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.outages;
 
+import static dev.paddock.spring.boot.fixture.Contexts.LETTUCE_WRITES_IN_BACKGROUND;
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -61,10 +62,12 @@ final class ShardBystandersIT {
   private static List<RedisServerProcess> healthy;
 
   record Cell(ClusterFeature feature, ClusterClient client) {
-    /** Returns whether commands block Paddock's threads. An adopted cache's do only on Jedis. */
+    /**
+     * Returns whether commands block Paddock's threads. An adopted cache's do if its writes block.
+     */
     boolean blocksThreads() {
       return feature == ClusterFeature.ADOPTED_CACHE
-          ? client == ClusterClient.JEDIS
+          ? client == ClusterClient.JEDIS || !LETTUCE_WRITES_IN_BACKGROUND
           : client != ClusterClient.LETTUCE;
     }
 
@@ -244,7 +247,7 @@ final class ShardBystandersIT {
     }
 
     private void checkAdoptedCache() {
-      boolean jedis = client == ClusterClient.JEDIS;
+      boolean blocksThreads = new Cell(feature, client).blocksThreads();
       var _ = silenceShard();
       healthy.forEach(this::assertCallWorks);
 
@@ -256,7 +259,7 @@ final class ShardBystandersIT {
             byte[] granted = (byte[]) command(shard, "DUMP", lease);
             Callable<Boolean> renewed =
                 () -> !Arrays.equals(granted, (byte[]) command(shard, "DUMP", lease));
-            if (jedis) {
+            if (blocksThreads) {
               // A known limit: the lease runs out, so another instance may load the key too.
               await().during(FILL_LEASE).atMost(Duration.ofMinutes(1)).until(() -> !renewed.call());
             } else {

@@ -378,18 +378,21 @@ final class OutboxLateValuesIT {
     try (CloudRedisProxy proxy = new CloudRedisProxy(redis.port())) {
       Instance slow = start(proxy.port(), "adopted", "paddock.outbox.poll-interval=1m");
       Instance other = start("adopted");
+      CompletableFuture<Boolean> overtaken = new CompletableFuture<>();
       proxy.commandRewriter =
           words -> {
             if (words.get(0).equals("SET")) {
               other.context.getBean(Prices.class).change("k");
               other.awaitIdle();
+              overtaken.complete(true);
             }
             return words;
           };
 
       slow.context.getBean(Prices.class).replace("k", "old", () -> {});
 
-      eventually(() -> calls("set") == 1);
+      eventually(overtaken::isDone);
+      slow.awaitIdle();
       eventually(() -> cached(other, "k") == null);
     }
   }
