@@ -20,6 +20,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * starting. A task is therefore not bound to a thread. It waits in a queue, and platform threads
  * take the queue over until a virtual thread runs again. No thread runs a second task, which could
  * see the thread-locals that the first one has left behind.
+ *
+ * <p>A pool of platform threads would not do, because tasks may block. The first task waits up to
+ * 100 ms for the takeover, and one that has blocked on a virtual thread still needs a carrier.
  */
 public final class TaskThreads implements Executor {
   private static final long PATIENCE_NANOS = 50_000_000L;

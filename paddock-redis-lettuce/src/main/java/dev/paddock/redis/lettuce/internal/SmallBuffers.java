@@ -14,7 +14,7 @@ import io.netty.channel.ChannelOption;
 /**
  * Makes connections with short messages share one buffer pool, which grows in steps of 256 kB.
  * Netty's default takes 1 to 4 MB of direct memory for each I/O thread, and a buildpack image
- * allows 10 MB in all.
+ * allows 10 MB in all. These connections ignore {@code io.netty.allocator.type}.
  *
  * <p>Do not use it for a connection that carries large values. Its read buffer would grow on the
  * heap and never shrink, and each large write would allocate direct memory again.

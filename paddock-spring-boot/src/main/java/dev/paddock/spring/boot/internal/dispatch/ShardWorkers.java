@@ -32,7 +32,8 @@ import org.springframework.data.redis.connection.RedisClusterNode;
  *
  * <p>Each shard therefore has a <em>reserve</em> of a few threads. Every command goes to the shared
  * pool. If it has to wait there, it also goes to its shard's reserve, and the first free thread
- * runs it. A wrong or missing topology thus never makes a command wait longer.
+ * runs it. A wrong or missing topology thus never makes a command wait longer. The price is that a
+ * slow shard can tie up four more of the application's connections.
  *
  * <p>A shard is <em>silent</em> once none of its commands has succeeded for three seconds. Its
  * further commands then make this class read the topology once a second, to notice a failover.

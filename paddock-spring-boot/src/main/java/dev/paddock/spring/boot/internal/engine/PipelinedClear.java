@@ -24,13 +24,17 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Clears a cache by KEYS in two round trips, as Spring does. It needs Lettuce's shared reactive
- * connection to one server, which runs commands in the order in which they are sent.
+ * Clears a cache by KEYS in two round trips, as Spring does, because other instances read the old
+ * values until a background clear has ended. It needs Lettuce's shared reactive connection to one
+ * server, which runs commands in the order in which they are sent.
  *
  * <p>The first round trip lists the leases and then the values. The second deletes the leases and
  * then the values. A load may store its value between the two, so the value of each listed lease is
  * deleted too. An earlier load has therefore either stored a value that is deleted, or cannot store
- * one.
+ * one. If another instance puts such a key between the round trips, that value is deleted as well.
+ *
+ * <p>A single KEYS for leases and values would also list the values of other tenants. The price of
+ * sending two is that a server that is too slow for KEYS gets both before the first times out.
  */
 public final class PipelinedClear {
   private final Predicate<byte[]> isLeaseDue;

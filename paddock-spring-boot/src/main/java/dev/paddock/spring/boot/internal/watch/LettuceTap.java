@@ -41,9 +41,9 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
  * Reports the commands of a Lettuce client, on the thread that sends them.
  *
  * <p>A {@code CommandListener} would switch off Lettuce's backpressure and its longer timeouts
- * during maintenance. So this wraps the writer of each connection to a server, and passes each
- * command on unchanged. Lettuce reports a connection after its handshake, and before anybody can
- * use it.
+ * during maintenance, and a Netty handler would run too late and on the wrong thread. So this wraps
+ * the writer of each connection to a server, and passes each command on unchanged. Lettuce reports
+ * a connection after its handshake, and before anybody can use it.
  *
  * <p>A connection to a Cluster or to replicas routes commands to such connections. If it has to
  * connect first, it passes the command on from an I/O thread, where the sender is unknown. Its
