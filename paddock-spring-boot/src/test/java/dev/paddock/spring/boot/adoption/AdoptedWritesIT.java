@@ -9,6 +9,7 @@ import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.HomeMade;
 import dev.paddock.spring.boot.fixture.Instance;
@@ -25,8 +26,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -153,10 +152,7 @@ final class AdoptedWritesIT {
   }
 
   private long commands() {
-    Matcher count =
-        Pattern.compile("cmdstat_(?:del|unlink|exists):calls=(\\d+)")
-            .matcher(redis.console().text("INFO", "commandstats"));
-    return count.results().mapToLong(each -> Long.parseLong(each.group(1))).sum();
+    return CommandStats.calls(redis, "del", "unlink", "exists");
   }
 
   @ParameterizedTest

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.paddock.spring.boot.Leased;
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.ChildJvm;
@@ -22,7 +23,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,7 +38,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 final class DyingInstancesIT {
   private static final Duration STARTUP = Duration.ofSeconds(75);
   private static final int JOBS = 3;
-  private static final Pattern SCRIPT_CALLS = Pattern.compile("cmdstat_evalsha:calls=(\\d+)");
 
   private final RedisServerProcess redis = RedisServerProcess.start();
   private final Instant stoppedTick = Instant.now().plus(STARTUP).truncatedTo(ChronoUnit.SECONDS);
@@ -121,14 +120,6 @@ final class DyingInstancesIT {
         .toList();
   }
 
-  private long scriptCalls() {
-    return SCRIPT_CALLS
-        .matcher(redis.console().text("INFO", "commandstats"))
-        .results()
-        .mapToLong(calls -> Long.parseLong(calls.group(1)))
-        .sum();
-  }
-
   @Test
   void stopAcrossATickAndKillDuringARun_areReported_andCaughtUpOnce() throws Exception {
     start(3);
@@ -157,8 +148,12 @@ final class DyingInstancesIT {
         .atMost(Duration.between(Instant.now(), killed.plusSeconds(210)))
         .until(() -> !lines("ran killed").isEmpty() && !lines("ran stopped").isEmpty());
     // Each check sends a script for each job. Await two more, in which a job could be repeated.
-    long scripts = scriptCalls() + 2 * JOBS * processes.stream().filter(Process::isAlive).count();
-    await().atMost(STARTUP.multipliedBy(2)).until(() -> scriptCalls() >= scripts);
+    long scripts =
+        CommandStats.calls(redis, "evalsha")
+            + 2 * JOBS * processes.stream().filter(Process::isAlive).count();
+    await()
+        .atMost(STARTUP.multipliedBy(2))
+        .until(() -> CommandStats.calls(redis, "evalsha") >= scripts);
 
     assertThat(lines(""))
         .filteredOn(line -> line.startsWith("ran "))

@@ -19,6 +19,7 @@ import dev.paddock.spring.boot.PaddockLockProvider;
 import dev.paddock.spring.boot.PaddockLockRegistry;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Templates;
@@ -178,14 +179,14 @@ final class NearCacheIT {
   @Test
   @Tag("ci")
   void repliesQueuedOnTheSharedConnection_doNotStopTheEchoes() {
-    long before = NearHits.countCalls(redis, "pttl");
+    long before = CommandStats.calls(redis, "pttl");
     List<CompletableFuture<String>> reads = new ArrayList<>();
     proxy.otherRepliesReleased = new CompletableFuture<>();
     try {
       // Each echo sends one PTTL. Read in the background, in case a read goes to Redis.
       Instance.eventually(() -> {
         reads.add(Library.later(NearCacheIT::read));
-        return NearHits.countCalls(redis, "pttl") > before + 8;
+        return CommandStats.calls(redis, "pttl") > before + 8;
       });
     } finally {
       proxy.otherRepliesReleased.complete(null);

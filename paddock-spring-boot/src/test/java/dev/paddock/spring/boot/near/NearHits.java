@@ -4,10 +4,9 @@
  */
 package dev.paddock.spring.boot.near;
 
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Distinguishes near-cache hits from Redis hits, by the server's count of GET commands. */
 public final class NearHits {
@@ -19,20 +18,13 @@ public final class NearHits {
   private NearHits() {}
 
   static boolean sendsGet(RedisServerProcess redis, Runnable read) {
-    long before = countCalls(redis, "get");
+    long before = CommandStats.calls(redis, "get");
     read.run();
-    return countCalls(redis, "get") != before;
+    return CommandStats.calls(redis, "get") != before;
   }
 
   /** Repeats a read until the near cache answers it. */
   public static void await(RedisServerProcess redis, Runnable read) {
     Instance.eventually(() -> !sendsGet(redis, read));
-  }
-
-  static long countCalls(RedisServerProcess redis, String command) {
-    Matcher calls =
-        Pattern.compile("cmdstat_" + command + ":calls=(\\d+)")
-            .matcher(redis.console().text("INFO", "commandstats"));
-    return calls.find() ? Long.parseLong(calls.group(1)) : 0;
   }
 }

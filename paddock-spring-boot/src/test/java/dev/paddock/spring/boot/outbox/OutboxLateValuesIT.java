@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.internal.outbox.ChangeLog;
 import dev.paddock.jdbc.Outbox;
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
@@ -427,10 +428,10 @@ final class OutboxLateValuesIT {
       // This read waits for the rollback's eviction. That eviction succeeds although the outbox's
       // change log (a Redis hash) is still blocked.
       assertThat(cached(app, "k")).isNull();
-      long marks = calls("set");
+      long marks = CommandStats.calls(redis, "set");
       rolledBack.complete(true);
 
-      eventually(() -> calls("set") > marks);
+      eventually(() -> CommandStats.calls(redis, "set") > marks);
       eventually(() -> cached(app, "k") == null);
     }
   }
@@ -445,17 +446,7 @@ final class OutboxLateValuesIT {
             status -> IntStream.range(0, 600).forEach(i -> prices.replace("k" + i, "p", () -> {})));
 
     eventually(() -> IntStream.range(0, 600).allMatch(i -> "p".equals(cached(app, "k" + i))));
-    assertThat(calls("info")).isLessThan(300);
-  }
-
-  private long calls(String command) {
-    return redis
-        .console()
-        .text("INFO", "commandstats")
-        .lines()
-        .filter(line -> line.startsWith("cmdstat_" + command + ":"))
-        .mapToLong(line -> Long.parseLong(line.split("[=,]", -1)[1]))
-        .sum();
+    assertThat(CommandStats.calls(redis, "info")).isLessThan(300);
   }
 
   @Test

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.jdbc.Outbox;
+import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.testkit.RedisServerProcess;
@@ -384,14 +385,9 @@ final class OutboxTransactionsIT {
     for (int i = 0; i < 100; i++) {
       prices.change("k" + i, () -> inTransaction(status -> {}));
     }
-    String calls =
-        redis
-            .console()
-            .text("INFO", "commandstats")
-            .replaceFirst("(?s).*cmdstat_evalsha:calls=(\\d+).*", "$1");
     // Expect one script call per eviction, plus at most one per second with which the outbox checks
     // for a Redis restart or failover.
-    assertThat(Integer.parseInt(calls)).isBetween(100, 199);
+    assertThat(CommandStats.calls(redis, "evalsha")).isBetween(100L, 199L);
   }
 
   /**
