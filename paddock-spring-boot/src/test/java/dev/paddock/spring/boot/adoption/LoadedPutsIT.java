@@ -186,8 +186,9 @@ final class LoadedPutsIT {
     }
   }
 
-  @Test
-  void backgroundPut_ofALockingWriter_isNotOvertakenByAnEviction() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void backgroundPut_ofALockingWriter_isNotOvertakenByAnEvictionOrClear(boolean clearing) {
     Instance.assumeBackgroundPuts();
     try (Instance app =
         new Instance(
@@ -205,7 +206,11 @@ final class LoadedPutsIT {
               redis.console().command("CLIENT", "PAUSE", 60_000, "WRITE");
               return "old";
             });
-        app.library.evict(key);
+        if (clearing) {
+          app.cache("books").clear();
+        } else {
+          app.library.evict(key);
+        }
         redis.console().command("CLIENT", "UNPAUSE");
         app.awaitIdle();
         eventually(() -> redis.console().command("EXISTS", "books~lock").equals(0L));
