@@ -111,6 +111,7 @@ final class InterceptionIT {
   /** Another test's marks would cause second loads. */
   @BeforeEach
   void flush() {
+    plain.awaitIdle();
     redis.console().command("FLUSHALL");
   }
 
