@@ -4,7 +4,7 @@
 # Facts about the project and its dependencies, for scripts to source.
 # shellcheck shell=bash disable=SC2034
 
-released_commit=05136656627c3be93e87599f4a44a1f5b4ec9f13
+released_commit=9ff05c579046863f6f020322b95de2954213345d
 
 # Maven options that build jars without compiling tests or linting.
 jars_only=(-Dmaven.test.skip=true -DskipITs -Dchecks=off -Dspotless.check.skip -Denforcer.skip)

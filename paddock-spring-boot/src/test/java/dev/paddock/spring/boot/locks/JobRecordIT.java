@@ -29,7 +29,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 final class JobRecordIT {
   private static final String KEY = StoredForm.JOB_KEYS + "shop:größe@job.write";
 
-  /** The groups "common" and "leases" of docs/operations/redis.md, as 051366566 has them. */
+  /** The groups "common" and "leases" of docs/operations/redis.md, as 9ff05c579 has them. */
   private static final String USER =
       "ACL SETUSER shop on >pw resetchannels ~pdk:probe:{*} +eval +evalsha +time +info +ping +del"
           + " +pttl +pexpire +publish +subscribe +unsubscribe ~pdk:lease:{*} ~pdk:lease:{*}:*"

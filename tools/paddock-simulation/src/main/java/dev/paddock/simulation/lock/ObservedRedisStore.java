@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 
 /**
  * A Redis store that reports the owner of each request and renewal as it is sent. This class lacks
- * {@link LeaseRetention}, like the last release's store, and {@link Retaining} adds it.
+ * {@link LeaseRetention}, like an older version's store, and {@link Retaining} adds it.
  */
 class ObservedRedisStore implements LeaseStore, LeaseExpiry {
   final RedisLeaseStore store;

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates jobs on one Redis, through outages that outlast their leases. Half of the calls are
- * ticks of a schedule. In a third of the runs, one process behaves like the last release, which
+ * ticks of a schedule. In a third of the runs, one process behaves like an older version, which
  * neither asks to be remembered nor records ticks.
  */
 final class RedisJobWorld extends JobWorld {

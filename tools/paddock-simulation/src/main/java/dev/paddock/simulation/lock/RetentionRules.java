@@ -87,7 +87,7 @@ final class RetentionRules {
     lastFailureNanos.put(machine, machine.nanoTime());
   }
 
-  /** Notes a request of this version. One of the last release reports no outage. */
+  /** Notes a request of this version. An older version's request reports no outage. */
   void onAcquireSent(Machine machine, String owner) {
     Long failed = lastFailureNanos.get(machine);
     if (failed != null && machine.nanoTime() - failed < RECENT_FAILURE.toNanos()) {
