@@ -15,7 +15,7 @@ import java.util.Set;
  */
 public final class BlockingCallers {
   private static final Set<String> CLAIM_METHOD_NAMES =
-      Set.of("claim", "claimInPlaceOf", "claimInProcess");
+      Set.of("claim", "claimInPlaceOf", "claimInProcess", "claimStale");
 
   private BlockingCallers() {}
 

@@ -1,0 +1,111 @@
+/*
+ * Copyright The Paddock Authors
+ * SPDX-License-Identifier: Apache-2.0
+ */
+package dev.paddock.spring.boot.internal.engine;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.connection.FactoryTraits;
+import io.lettuce.core.LettuceFutures;
+import io.lettuce.core.RedisFuture;
+import io.lettuce.core.api.async.RedisKeyAsyncCommands;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisPipelineException;
+import org.springframework.data.redis.connection.RedisStringCommands;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+
+/**
+ * One read of a cache with {@code serve-stale-for}, together with the {@code PTTL} of each key.
+ *
+ * <p>{@code PTTL} goes first. A write between the two commands can then make a new value look
+ * stale, but cannot make a stale one look new.
+ */
+public final class TtlRead {
+  private final RedisConnectionFactory factory;
+  private long @Nullable [] millisLeft;
+
+  public TtlRead(RedisConnectionFactory factory) {
+    this.factory = factory;
+  }
+
+  /** Returns the reply of {@code PTTL} for one of the keys that have been read. */
+  public long millisLeft(int index) {
+    return requireNonNull(millisLeft, "the read has not been sent")[index];
+  }
+
+  /** Sends the commands in one round trip, unless the client cannot pipeline them on a Cluster. */
+  public <T> @Nullable T send(
+      RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[]... keys) {
+    try {
+      if (FactoryTraits.isLettuce(factory)) {
+        return new OnLettuce().send(redis, read, keys);
+      }
+      return FactoryTraits.mayBeCluster(factory)
+          ? sendOneByOne(redis, read, keys)
+          : sendInPipeline(redis, read, keys);
+    } catch (RedisPipelineException e) {
+      throw e.getCause() instanceof DataAccessException refusal ? refusal : e;
+    } catch (DataAccessException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw requireNonNullElse(factory.translateExceptionIfPossible(e), e);
+    }
+  }
+
+  /** Waits for each reply, which also works on a connection that Spring has bound to the thread. */
+  public <T> @Nullable T sendOneByOne(
+      RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[]... keys) {
+    millisLeft =
+        Arrays.stream(keys)
+            .mapToLong(key -> requireNonNull(redis.keyCommands().pTtl(key)))
+            .toArray();
+    return read.apply(redis.stringCommands());
+  }
+
+  @SuppressWarnings("unchecked") // The pipeline's last result is that of the read.
+  private <T> @Nullable T sendInPipeline(
+      RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[][] keys) {
+    redis.openPipeline();
+    Arrays.stream(keys).forEach(redis.keyCommands()::pTtl);
+    var _ = read.apply(redis.stringCommands());
+    List<@Nullable Object> results = redis.closePipeline();
+    millisLeft =
+        results.stream().limit(keys.length).mapToLong(ttl -> (Long) requireNonNull(ttl)).toArray();
+    return (T) results.getLast();
+  }
+
+  /** Loaded only with Lettuce, where Spring's pipeline would open a connection for each read. */
+  private final class OnLettuce {
+    @SuppressWarnings("unchecked") // Spring's connections use a codec of bytes.
+    <T> @Nullable T send(
+        RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[][] keys) {
+      var commands = (RedisKeyAsyncCommands<byte[], byte[]>) redis.getNativeConnection();
+      List<RedisFuture<Long>> ttls = Arrays.stream(keys).map(commands::pttl).toList();
+      try {
+        T result = read.apply(redis.stringCommands());
+        millisLeft = ttls.stream().mapToLong(this::await).toArray();
+        return result;
+      } finally {
+        // Lettuce would keep an unanswered command, and send it again after it has reconnected.
+        ttls.stream().filter(ttl -> !ttl.isDone()).forEach(ttl -> ttl.cancel(true));
+      }
+    }
+
+    /** Returns immediately, unless the read has gone to another replica. */
+    private long await(RedisFuture<Long> ttl) {
+      var lettuce = (LettuceConnectionFactory) SpringInternals.unwrapProxy(factory);
+      long timeout = lettuce.getClientConfiguration().getCommandTimeout().toNanos();
+      return LettuceFutures.awaitOrCancel(ttl, timeout, NANOSECONDS);
+    }
+  }
+}
