@@ -27,6 +27,7 @@ import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -64,6 +65,7 @@ final class BulkTest {
     @Nullable RuntimeException failure;
     @Nullable BiConsumer<Set<String>, BulkContext<String, String>> onLoad;
     final List<String> missing = new ArrayList<>();
+    List<String> unrequested = List.of("never asked for");
     String version = "v1";
 
     AsyncBulkLoader<String, String> loader() {
@@ -88,7 +90,7 @@ final class BulkTest {
               keys.stream()
                   .filter(key -> !missing.contains(key))
                   .forEach(key -> values.put(key, key + "=" + now));
-              values.put("never asked for", "x");
+              unrequested.forEach(key -> values.put(key, "x"));
               result.complete(values);
             },
             takes.toNanos());
@@ -465,8 +467,35 @@ final class BulkTest {
   // ---------------------------------------------------------------- outcomes
 
   @Test
-  void keysNotReturned_areAbsentAndStoredAsNegativeEntries() {
+  void keyReturnedInAnotherCase_isNotCachedAsAbsent() {
     Node node = fleet.node("a", Fleet::usual);
+    table.missing.add("k1");
+    table.unrequested = List.of("K1");
+    var answer = getAll(node, keys(3));
+    fleet.advance(Duration.ofSeconds(1));
+    assertThat(result(answer)).containsOnlyKeys("k0", "k2");
+    assertThat(node.lookup("k1").state()).isEqualTo(Lookup.State.MISSING);
+    assertThat(node.lookup("k2").value()).isEqualTo("k2=v1");
+  }
+
+  @Test
+  void keyMappedToNull_besideAKeyInAnotherCase_isCachedAsAbsent() {
+    Node node = fleet.node("a", Fleet::usual);
+    Map<String, String> rows = new HashMap<>(Map.of("K0", "row"));
+    rows.put("k1", null);
+    AsyncBulkLoader<String, String> loader = (_, _) -> CompletableFuture.completedFuture(rows);
+    var answer = node.cache.getAllAsync(keys(2), loader);
+    fleet.advance(Duration.ofSeconds(1));
+    assertThat(result(answer)).isEmpty();
+    assertThat(node.lookup("k0").state()).isEqualTo(Lookup.State.MISSING);
+    assertThat(node.lookup("k1").state()).isEqualTo(Lookup.State.ABSENT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keysNotReturned_areAbsentAndStoredAsNegativeEntries(boolean readsOtherRows) {
+    Node node = fleet.node("a", Fleet::usual);
+    table.unrequested = readsOtherRows ? List.of("never asked for", "nor this") : List.of();
     table.missing.add("k1");
     var answer = tryGetAll(node, keys(3));
     fleet.advance(Duration.ofSeconds(1));
