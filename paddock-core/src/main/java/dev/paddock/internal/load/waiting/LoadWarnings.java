@@ -111,8 +111,8 @@ public final class LoadWarnings {
           Kind.UNSTORED,
           () ->
               what
-                  + "store no value in time. Look for failures, vetoed results, slow loads,"
-                  + " frequent invalidations, or values that cannot be deserialized.");
+                  + "store no value in time. Look for failures, vetoed results, missing rows, slow"
+                  + " loads, frequent invalidations, or values that cannot be deserialized.");
     } else {
       warn(call, Kind.FAILING, () -> what + "keep failing with " + describe(failure));
     }

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.docs;
 import dev.paddock.CacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,12 @@ interface CacheAsideGuide {
     CacheAside<Long, Post> posts = asides.create(cacheManager.getCache("posts"));
     Map<Long, Post> page = posts.getAll(ids, missing -> database.findPosts(missing));
     return page;
+  }
+
+  static Map<Long, @Nullable Post> loadWithNulls(Database database, Set<Long> missing) {
+    Map<Long, @Nullable Post> rows = new HashMap<>(database.findPosts(missing));
+    missing.forEach(id -> rows.putIfAbsent(id, null));
+    return rows;
   }
 
   @Service
