@@ -10,7 +10,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cache.interceptor.CacheErrorHandler;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.SimpleCacheErrorHandler;
 
 /**
  * Bean lookups that avoid deadlocks during startup. While one bean initializes, Spring may block
@@ -53,5 +57,11 @@ public final class Beans {
       Logs.of(Beans.class).debug("A bean cannot be created yet", e);
       return false;
     }
+  }
+
+  /** Returns the handler that Spring's caching annotations use, which by default throws. */
+  public static CacheErrorHandler cacheErrorHandler(BeanFactory beans) {
+    CacheInterceptor interceptor = beans.getBeanProvider(CacheInterceptor.class).getIfUnique();
+    return interceptor == null ? new SimpleCacheErrorHandler() : interceptor.getErrorHandler();
   }
 }

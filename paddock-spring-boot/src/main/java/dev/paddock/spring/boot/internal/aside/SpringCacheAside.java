@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheErrorHandler;
 
 /**
  * A cache-aside on a Spring cache. Its writes are the cache's own, which Paddock protects at the
@@ -27,16 +28,22 @@ final class SpringCacheAside<K, V> implements CacheAside<K, V> {
   private final Cache cache;
   private final Runnable adoptCache;
   private final Supplier<CallTrace> traceSupplier;
+  private final Supplier<CacheErrorHandler> errorHandler;
 
   /**
    * Creates the cache-aside.
    *
    * @param adoptCache runs before each call, because a cache cannot be adopted during startup
    */
-  SpringCacheAside(Cache cache, Runnable adoptCache, Supplier<CallTrace> traceSupplier) {
+  SpringCacheAside(
+      Cache cache,
+      Runnable adoptCache,
+      Supplier<CallTrace> traceSupplier,
+      Supplier<CacheErrorHandler> errorHandler) {
     this.cache = cache;
     this.adoptCache = adoptCache;
     this.traceSupplier = traceSupplier;
+    this.errorHandler = errorHandler;
   }
 
   private Cache adoptedCache() {
@@ -62,7 +69,7 @@ final class SpringCacheAside<K, V> implements CacheAside<K, V> {
   private <T, E extends Exception> Map<K, T> read(
       Collection<? extends K> keys, Class<?> callSite, BulkValueLoader<K, T, E> loader) throws E {
     return BulkGet.getAll(
-        keys, new SpringCachePage<>(adoptedCache(), callSite, traceSupplier), loader);
+        keys, new SpringCachePage<>(adoptedCache(), callSite, traceSupplier, errorHandler), loader);
   }
 
   @Override

@@ -24,6 +24,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.cache.Cache;
+import org.springframework.cache.interceptor.CacheErrorHandler;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.core.RedisTemplate;
 
@@ -40,6 +41,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
 
   private final PaddockProperties properties;
   private final Supplier<CallTrace> traceSupplier;
+  private final Supplier<CacheErrorHandler> errorHandler;
 
   /**
    * Whether engines may open during startup. If opening an engine would create a bean too early,
@@ -58,15 +60,18 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
       @Nullable Adoption adoption,
       PaddockProperties properties,
       Supplier<CallTrace> traceSupplier,
+      Supplier<CacheErrorHandler> errorHandler,
       boolean mayOpenEnginesEarly) {
     this.mayOpenEnginesEarly = mayOpenEnginesEarly;
     this.properties = properties;
     this.traceSupplier = traceSupplier;
+    this.errorHandler = errorHandler;
     this.adoption = adoption;
   }
 
-  public static TemplateAsideFactory unprotected(PaddockProperties properties) {
-    return new TemplateAsideFactory(null, properties, () -> CallTrace.NONE, false);
+  public static TemplateAsideFactory unprotected(
+      PaddockProperties properties, Supplier<CacheErrorHandler> errorHandler) {
+    return new TemplateAsideFactory(null, properties, () -> CallTrace.NONE, errorHandler, false);
   }
 
   @Override
@@ -93,7 +98,7 @@ public final class TemplateAsideFactory implements CacheAsideFactory, SmartIniti
               + cache.getName()
               + " belongs to Paddock's own manager, so call getAll on its native cache instead");
     }
-    return new SpringCacheAside<>(cache, () -> adoptIfNew(cache), traceSupplier);
+    return new SpringCacheAside<>(cache, () -> adoptIfNew(cache), traceSupplier, errorHandler);
   }
 
   /** Adopts a cache whose manager was not found at startup. */
