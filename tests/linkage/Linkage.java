@@ -47,7 +47,7 @@ import org.objectweb.asm.tree.TypeInsnNode;
 
 /**
  * Finds the classes, methods and fields that Paddock's jars name and a class path lacks, and fails
- * unless guards.txt lists them. It reads class files without loading them. .ci/linkage runs it.
+ * unless guards.txt lists them. It also fails if one of the fields in private-fields.txt has changed. .ci/linkage runs it.
  */
 public final class Linkage {
   /** One reference that guards.txt allows to be missing before, or from, a Spring Boot version. */
@@ -100,6 +100,27 @@ public final class Linkage {
     }
   }
 
+  /** A field that Paddock reads by reflection. Its type is written as in Java, without spaces. */
+  private record PrivateField(String owner, String name, String type) {
+    static List<PrivateField> read(Path file) throws IOException {
+      return Files.readAllLines(file).stream()
+          .filter(line -> !line.isBlank() && !line.startsWith("#"))
+          .map(line -> line.split(" "))
+          .map(words -> new PrivateField(words[0], words[1], words[2]))
+          .toList();
+    }
+
+    boolean existsIn(ClassLoader classPath) {
+      try {
+        String found =
+            Class.forName(owner, false, classPath).getDeclaredField(name).getGenericType().getTypeName();
+        return found.replace(" ", "").equals(type);
+      } catch (ClassNotFoundException | NoSuchFieldException e) {
+        return false;
+      }
+    }
+  }
+
   private final ClassLoader classPath;
   private final Map<String, ClassNode> classes = new HashMap<>();
   private final Set<String> missing = new TreeSet<>();
@@ -110,18 +131,19 @@ public final class Linkage {
   }
 
   /**
-   * Takes guards.txt, Paddock's jars, and a class path file for each Spring Boot version, named
+   * Takes guards.txt, private-fields.txt, Paddock's jars, and a class path file for each Spring Boot version, named
    * after it.
    */
   public static void main(String[] args) throws IOException {
     List<Guarded> guarded = Guarded.read(Path.of(args[0]));
     Set<Guarded> unused = new LinkedHashSet<>(guarded);
-    List<ClassNode> paddock = readJars(args[1]);
+    List<PrivateField> privateFields = PrivateField.read(Path.of(args[1]));
+    List<ClassNode> paddock = readJars(args[2]);
     boolean failed = false;
-    for (String file : List.of(args).subList(2, args.length)) {
+    for (String file : List.of(args).subList(3, args.length)) {
       String boot = Path.of(file).getFileName().toString();
       Linkage linkage =
-          new Linkage(open(args[1] + File.pathSeparator + Files.readString(Path.of(file)).strip()));
+          new Linkage(open(args[2] + File.pathSeparator + Files.readString(Path.of(file)).strip()));
       paddock.forEach(linkage::checkClass);
       System.out.printf(
           "Spring Boot %s: %d classes, %d missing references%n",
@@ -133,6 +155,12 @@ public final class Linkage {
         unused.removeIf(each -> each.isMemberOf(boot, reference));
         if (covering.isEmpty()) {
           System.out.println("  UNGUARDED " + reference);
+          failed = true;
+        }
+      }
+      for (PrivateField field : privateFields) {
+        if (!field.existsIn(linkage.classPath)) {
+          System.out.println("  CHANGED PRIVATE FIELD " + field.owner() + "." + field.name());
           failed = true;
         }
       }

@@ -40,7 +40,9 @@ enum Format {
   /** Locks whose holder Redis remembers beyond the end of the lease. */
   REMEMBERED_HOLDERS,
   /** The records of cron jobs. */
-  JOB_RECORDS;
+  JOB_RECORDS,
+  /** The field of a job's record that names the Redis process on which it was up to date. */
+  JOB_WITNESSES;
 
   Path file(String name) {
     return Path.of("src/test/resources/formats", fileName(this), name);

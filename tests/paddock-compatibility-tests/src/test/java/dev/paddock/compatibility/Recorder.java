@@ -27,7 +27,9 @@ public final class Recorder {
     // Fails if the format has been recorded already.
     Files.createDirectory(file.getParent());
     try (RedisServerProcess redis = RedisServerProcess.start();
-        Application application = new Application(redis.uri())) {
+        Application application = new Application(redis.uri());
+ JobApplication jobs = new JobApplication(redis.uri(), "host:1", "0 0 * * * *")) {
+      jobs.run();
       writeValues(application);
       writeSpringValues(application);
       application.startLoad("loading");

@@ -38,7 +38,7 @@ final class ReleasedProcess<T> implements AutoCloseable {
 
   /**
    * Starts the child JVM. The type selects the application. {@link AdoptedOperations} needs one
-   * setting, the name of a {@link Front}.
+   * setting, the name of a {@link Front}, and {@link JobOperations} a holder and a cron expression.
    */
   ReleasedProcess(Class<T> type, String redisUri, String... settings) throws Exception {
     this.type = type;
@@ -133,6 +133,9 @@ final class ReleasedProcess<T> implements AutoCloseable {
   private static AutoCloseable start(Class<?> type, String[] args) throws SQLException {
     if (type == AdoptedOperations.class) {
       return Front.valueOf(args[2]).start(args[1]);
+    }
+    if (type == JobOperations.class) {
+      return new JobApplication(args[1], args[2], args[3]);
     }
     return type == OutboxOperations.class
         ? new OutboxApplication(args[1])

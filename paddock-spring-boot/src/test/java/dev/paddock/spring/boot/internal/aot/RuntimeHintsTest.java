@@ -20,7 +20,11 @@ import java.lang.reflect.Member;
 import java.util.function.Predicate;
 import org.apache.commons.pool2.impl.GenericObjectPool;
 import org.junit.jupiter.api.Test;
+import java.util.stream.Stream;
 import org.springframework.aot.hint.FieldHint;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.TypeReference;
@@ -91,6 +95,15 @@ final class RuntimeHintsTest {
         .filteredOn(field -> field.getName().equals("logger"))
         .singleElement()
         .returns(CacheAspectSupport.class, Member::getDeclaringClass);
+  }
+
+  @Test
+  void nativeImage_canReadTheTasksOfCronJobs() {
+    assertThat(
+            Stream.of(ScheduledAnnotationBeanPostProcessor.class, ScheduledTask.class, CronTrigger.class)
+                .flatMap(type -> hints.reflection().getTypeHint(type).fields()))
+        .extracting(FieldHint::getName)
+        .containsExactlyInAnyOrder("registrar", "scheduledTasks", "future", "zoneId");
   }
 
   @Test
