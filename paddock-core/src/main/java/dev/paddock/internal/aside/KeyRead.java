@@ -6,6 +6,7 @@ package dev.paddock.internal.aside;
 
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,10 @@ public sealed interface KeyRead<V> {
   record Unprotected<V>(Consumer<@Nullable V> store) implements KeyRead<V> {}
 
   interface Storer<V> {
-    /** Stores a result if it is cacheable. Returns false if Redis has turned out to be down. */
-    boolean store(@Nullable V value);
+    /**
+     * Starts to store a result, if it is cacheable. The future completes when the caller may
+     * return, with false if Redis has turned out to be down.
+     */
+    CompletableFuture<Boolean> store(@Nullable V value);
   }
 }

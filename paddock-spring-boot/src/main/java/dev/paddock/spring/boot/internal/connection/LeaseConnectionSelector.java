@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /**
  * Keeps all scripts of a lease on one of a Lettuce factory's two shared connections, the blocking
- * or the reactive one. Two kinds of lease need that:
+ * or the reactive one. Three kinds of lease need that:
  *
  * <ul>
  *   <li>An early refresh uses whichever connection its caller does not read from. While Redis
@@ -21,6 +21,7 @@ import java.util.function.Supplier;
  *       connection, even reads that would otherwise succeed.
  *   <li>A caller that blocks one of Lettuce's I/O threads uses the blocking connection, which has
  *       just answered its read. The reactive one probably needs the blocked thread.
+ *   <li>A page uses the reactive connection, which needs no thread for each of its keys.
  * </ul>
  */
 final class LeaseConnectionSelector {
@@ -51,7 +52,7 @@ final class LeaseConnectionSelector {
   ConnectionKind selectForRead(byte[] key) {
     return anyIoThreadBlocked && KeyRange.key(key).isClearMark()
         ? ConnectionKind.BLOCKING
-        : ConnectionKind.DEFAULT;
+        : KIND_FOR_NEW_LEASE.orElse(ConnectionKind.DEFAULT);
   }
 
   /** Runs a task that requests a lease. All scripts of that lease will use the given connection. */

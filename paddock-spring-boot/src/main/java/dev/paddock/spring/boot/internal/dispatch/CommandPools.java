@@ -21,7 +21,7 @@ import org.springframework.data.redis.connection.RedisClusterNode;
  * run on a separate pool. Scans have a third pool, because each holds its thread for a long time.
  */
 public final class CommandPools {
-  private static final int THREADS_PER_POOL = 16;
+  public static final int THREADS_PER_POOL = 16;
   private static final int MAX_QUEUED_COMMANDS = 500_000;
   public static final int MAX_OFF_SHARD_COMMANDS = 10_000;
 

@@ -7,6 +7,7 @@ package dev.paddock.spring.boot.internal.engine;
 import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.AppKey.Found;
+import dev.paddock.spring.boot.internal.connection.FactoryRoute;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -29,16 +30,23 @@ public final class MultiGet {
     @Nullable List<byte @Nullable []> send(byte[][] keys);
   }
 
+  /** The engine that checks the missing keys, and the route of its commands. */
+  public record Engine(Protector protector, FactoryRoute route) {
+    private CompletableFuture<Boolean> isAbsent(byte[] key) {
+      return route.sendForPage(() -> protector.isAbsent(key));
+    }
+  }
+
   private MultiGet() {}
 
   /**
    * Returns what each key holds, in the order of the keys. An element is null if the caller must
    * read that key alone, because {@code MGET} is refused or the key may hold another type.
    *
-   * @param protector null if the engine must not read these keys
+   * @param engine null if the engine must not read these keys
    */
   public static List<@Nullable Found<byte[]>> read(
-      List<byte[]> keys, Command mget, @Nullable Protector protector) {
+      List<byte[]> keys, Command mget, @Nullable Engine engine) {
     List<@Nullable Found<byte[]>> found = new ArrayList<>(Collections.nCopies(keys.size(), null));
     List<byte @Nullable []> values = sendUnlessRefused(mget, keys);
     if (values == null || values.size() != keys.size()) {
@@ -48,8 +56,8 @@ public final class MultiGet {
     for (int i = 0; i < keys.size(); i++) {
       if (values.get(i) != null) {
         found.set(i, new Found<>(values.get(i)));
-      } else if (protector != null) {
-        checks.put(i, protector.isAbsent(keys.get(i)));
+      } else if (engine != null) {
+        checks.put(i, engine.isAbsent(keys.get(i)));
       }
     }
     checks.forEach((index, absent) -> found.set(index, absent.join() ? new Found<>(null) : null));
