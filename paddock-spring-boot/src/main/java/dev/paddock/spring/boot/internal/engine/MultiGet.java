@@ -8,6 +8,8 @@ import dev.paddock.internal.RedisError;
 import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.AppKey.Found;
 import dev.paddock.spring.boot.internal.connection.FactoryRoute;
+import dev.paddock.spring.boot.internal.connection.FactoryTraits;
+import dev.paddock.spring.boot.internal.connection.JedisShardReads;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -16,6 +18,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
+import org.springframework.data.redis.connection.RedisConnection;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /**
  * Reads many of the application's keys with one {@code MGET}.
@@ -25,7 +29,7 @@ import org.springframework.dao.DataAccessException;
  * command on the application's client for the start of a delete.
  */
 public final class MultiGet {
-  /** Sends the command. Returns null in a pipeline. */
+  /** Sends the command. Returns null if the keys must be read alone, as in a pipeline. */
   public interface Command {
     @Nullable List<byte @Nullable []> send(byte[][] keys);
   }
@@ -64,6 +68,16 @@ public final class MultiGet {
     return found;
   }
 
+  /** Sends the {@code MGET} of a {@link Command}, or what takes its place on a Jedis Cluster. */
+  public static @Nullable List<byte @Nullable []> send(
+      RedisConnectionFactory factory, RedisConnection redis, byte[][] keys) {
+    return FactoryTraits.isJedis(factory)
+            && FactoryTraits.mayBeCluster(factory)
+            && !redis.isPipelined()
+        ? JedisShardReads.read(redis, keys)
+        : redis.stringCommands().mGet(keys);
+  }
+
   /** Returns null if an ACL, a proxy or the client does not allow the command on these keys. */
   private static @Nullable List<byte @Nullable []> sendUnlessRefused(
       Command mget, List<byte[]> keys) {
@@ -71,7 +85,7 @@ public final class MultiGet {
       return mget.send(keys.toArray(byte[][]::new));
     } catch (DataAccessException e) {
       RedisError error = RedisError.of(e);
-      // With Jedis on a Cluster, Spring sends a GET for each key, which rejects another type.
+      // A client that splits the command may send a GET for a key, which rejects another type.
       if (RedisError.isCommandRefused(e)
           || error == RedisError.CROSS_SLOT
           || error == RedisError.WRONG_TYPE) {
