@@ -5,6 +5,7 @@
 package dev.paddock.internal.lease;
 
 import dev.paddock.Lease;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Interrupts work whose lease is lost. Begin and end it on the thread that runs the work. */
@@ -13,19 +14,24 @@ public final class LossInterrupter {
 
   private final Thread thread = Thread.currentThread();
   private final @Nullable LossInterrupter outer = CURRENT.get();
-  private final Lease lease;
+  private final List<Lease> leases;
   private final boolean enabled;
   private final Object lock = new Object();
   private volatile boolean interrupted;
   private boolean ended;
 
-  private LossInterrupter(Lease lease, boolean enabled) {
-    this.lease = lease;
+  private LossInterrupter(List<Lease> leases, boolean enabled) {
+    this.leases = leases;
     this.enabled = enabled;
   }
 
   public static LossInterrupter begin(Lease lease, boolean interruptOnLoss) {
-    LossInterrupter interrupter = new LossInterrupter(lease, interruptOnLoss);
+    return begin(List.of(lease), interruptOnLoss);
+  }
+
+  /** Begins work that needs all of these leases. */
+  public static LossInterrupter begin(List<Lease> leases, boolean interruptOnLoss) {
+    LossInterrupter interrupter = new LossInterrupter(leases, interruptOnLoss);
     CURRENT.set(interrupter);
     return interrupter;
   }
@@ -54,11 +60,15 @@ public final class LossInterrupter {
     for (LossInterrupter each = outer; each != null; each = each.outer) {
       if (each.interrupted) {
         thread.interrupt();
-      } else if (each.enabled && each.lease.equals(lease)) {
+      } else if (each.enabled && sharesLostLeaseWith(each)) {
         // The enclosing work has lost the same lease. Interrupt it now, because its own loss
         // callback may not have run yet.
         each.interrupt();
       }
     }
+  }
+
+  private boolean sharesLostLeaseWith(LossInterrupter other) {
+    return leases.stream().anyMatch(lease -> !lease.isValid() && other.leases.contains(lease));
   }
 }
