@@ -101,6 +101,6 @@ open class LeasedMethods : Methods() {
 /** A blocking call that needs both a cache and a lock, on the thread that delivered the first result. */
 open class SecondCall {
     @Cacheable("second")
-    @Leased("second", key = "#p0")
+    @Leased("second", key = "#p0", waitTime = "10s")
     open fun find(key: String) = key
 }

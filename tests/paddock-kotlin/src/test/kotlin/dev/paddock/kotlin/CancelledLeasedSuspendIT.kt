@@ -62,14 +62,11 @@ class CancelledLeasedSuspendIT {
             return "paid"
         }
 
-        @Leased("order", key = "#p0", leaseTime = "5s")
+        @Leased("order", key = "#p0", leaseTime = "5s", waitTime = "10s")
         open suspend fun payWithShortLease(id: Int, work: suspend () -> Unit) = work()
 
         @Leased("order", key = "#p0", waitTime = "200ms", whenHeld = Leased.WhenHeld.SKIP)
         open suspend fun payWithShortWait(id: Int): String? = "paid"
-
-        @Leased("order", key = "#p0")
-        open suspend fun payByDefault(id: Int): String? = "paid"
 
         @Leased("order", key = "#p0", waitTime = "30s")
         open suspend fun payWithLongWait(id: Int): String? = "paid"
@@ -184,10 +181,10 @@ class CancelledLeasedSuspendIT {
     }
 
     @Test
-    fun functionWithDefaultSettings_waitsForARunningCall() = runBlocking {
+    fun functionWithAWaitTime_waitsForARunningCall() = runBlocking {
         launch { orders.pay(id) { shieldedWork() } }
         began.await()
-        val second = async(start = UNDISPATCHED) { orders.payByDefault(id) }
+        val second = async(start = UNDISPATCHED) { orders.payWithLongWait(id) }
         assertTrue(lockIsTaken())
         finishWork()
         assertEquals("paid", second.await())

@@ -67,7 +67,7 @@ class LeasedSuspendIT {
         val settings = arrayOf("--spring.data.redis.url=${server.uri()}", "--paddock.command-timeout=30s")
         val refusal = assertThrows<IllegalStateException> { SpringApplication.run(Unclear::class.java, *settings).close() }
         val refused = Regex("""Unclear\.(\w+)""").findAll(refusal.message!!).map { it.groupValues[1] }
-        assertEquals(listOf("bare"), refused.toList())
+        assertEquals(listOf("bare", "order"), refused.toList())
     }
 
     @Test

@@ -56,23 +56,23 @@ final class CancelledLeasedPublisherTest {
   static class Setup {}
 
   static class Accounts {
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     public Mono<String> withoutTransaction(Mono<String> work) {
       return work;
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     public Mono<String> eagerly(Supplier<String> work) {
       return Mono.just(work.get());
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     @Transactional
     public Mono<String> mono(Mono<String> work) {
       return work;
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     @Transactional
     public Flux<String> flux(Flux<String> work) {
       return work;

@@ -162,7 +162,7 @@ final class DependencyCycleTest {
     @Autowired Runs runs;
 
     @JmsListener(destination = "orders")
-    @Leased("job")
+    @Leased(value = "job", waitTime = "10s")
     public void work(String order) {
       runs.record();
     }
@@ -189,7 +189,7 @@ final class DependencyCycleTest {
     @Autowired Runs runs;
 
     @EventListener
-    @Leased("job")
+    @Leased(value = "job", waitTime = "10s")
     public void onEvent(Duration event) {
       runs.record();
     }

@@ -49,22 +49,22 @@ final class FatalErrorsTest {
   static class Setup {}
 
   static class Accounts {
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     public Mono<String> withoutTransaction(Mono<String> work) {
       return work;
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     public Flux<String> withoutTransaction(Flux<String> work) {
       return work;
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     public Mono<String> eagerly(Supplier<String> work) {
       return Mono.just(work.get());
     }
 
-    @Leased("account")
+    @Leased(value = "account", waitTime = "10s")
     @Transactional
     public Mono<String> mono(Mono<String> work) {
       return work;

@@ -53,17 +53,17 @@ final class LeasedAsyncIT {
       return "ran";
     }
 
-    @Leased("stage")
+    @Leased(value = "stage", waitTime = "10s")
     public CompletableFuture<String> stage(CompletableFuture<String> work) {
       return work;
     }
 
-    @Leased("future")
+    @Leased(value = "future", waitTime = "10s")
     public Future<String> future(Future<String> work) {
       return work;
     }
 
-    @Leased("flux")
+    @Leased(value = "flux", waitTime = "10s")
     public Flux<String> flux(CompletableFuture<String> work) {
       return Mono.fromFuture(work).flux();
     }

@@ -103,12 +103,12 @@ final class LeasedLifetimeIT {
       return work;
     }
 
-    @Leased(value = "flux", interruptOnLoss = true)
+    @Leased(value = "flux", interruptOnLoss = true, waitTime = "10s")
     public Flux<Object> flux(Flux<Object> work) {
       return work;
     }
 
-    @Leased(value = "blocking", interruptOnLoss = true)
+    @Leased(value = "blocking", interruptOnLoss = true, waitTime = "10s")
     public Object blocking(Callable<?> work) throws Exception {
       return work.call();
     }
@@ -168,7 +168,7 @@ final class LeasedLifetimeIT {
   }
 
   static class UnusualNames {
-    @Leased("#{'a#id'}-#{'b,c'.split(',').^[#this == 'c']}-#1-Jobs#id")
+    @Leased(value = "#{'a#id'}-#{'b,c'.split(',').^[#this == 'c']}-#1-Jobs#id", waitTime = "10s")
     public String fixed(String id) {
       return CurrentLease.get().orElseThrow().name();
     }

@@ -71,7 +71,7 @@ final class LeasedLogTest {
       return Mono.just(token());
     }
 
-    @Leased("job")
+    @Leased(value = "job", waitTime = "10s")
     public Long around(Supplier<Long> work) {
       return work.get();
     }

@@ -85,7 +85,7 @@ final class LeasedReactiveTransactionsTest {
           KeptLeases kept =
               ReactiveTransactionLeases.of(context).getOrRegister(context, Runnable::run);
           for (int i = 0; i < 50_000; i++) {
-            kept.tryKeep(filler, Duration.ZERO);
+            kept.tryKeep(List.of(filler), Duration.ZERO);
           }
           var _ = filler.leave();
           return book();

@@ -275,7 +275,7 @@ final class LeasedTransactionsTest {
       SharedLease filler =
           new SharedLease(lock, lock.tryAcquire("filler", LeaseOptions.defaults()).orElseThrow());
       for (int i = 0; i < 49_998; i++) {
-        TransactionLeases.getOrRegister().tryKeep(filler, Duration.ZERO);
+        TransactionLeases.getOrRegister().tryKeep(List.of(filler), Duration.ZERO);
       }
       var _ = filler.leave();
       accounts.book(2);

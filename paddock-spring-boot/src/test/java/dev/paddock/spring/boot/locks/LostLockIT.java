@@ -43,7 +43,7 @@ final class LostLockIT {
   private final List<LeaseEvent> events = new CopyOnWriteArrayList<>();
 
   static class Jobs {
-    @Leased("lost-leased")
+    @Leased(value = "lost-leased", waitTime = "10s")
     public void run(Runnable work) {
       work.run();
     }

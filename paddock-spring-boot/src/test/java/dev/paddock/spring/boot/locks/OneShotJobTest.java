@@ -30,7 +30,7 @@ final class OneShotJobTest {
   private static final String GAVE_UP_WAITING = "@Leased methods are still running";
 
   static class Jobs {
-    @Leased("import")
+    @Leased(value = "import", waitTime = "10s")
     public void run(Runnable work) {
       work.run();
     }

@@ -94,7 +94,7 @@ final class RetryableLeasedTest {
       work.run();
     }
 
-    @Leased("job")
+    @Leased(value = "job", waitTime = "10s")
     public void withoutHold(Runnable work) {
       work.run();
     }

@@ -36,7 +36,7 @@ import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 
-/** Tests that a taken lock loses no work under default settings. */
+/** Tests that a taken lock loses no work if the call has a wait time. */
 final class TakenLockTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
@@ -49,12 +49,12 @@ final class TakenLockTest {
   private Orders orders;
 
   static class Orders {
-    @Leased(value = "order", key = "#id")
+    @Leased(value = "order", key = "#id", waitTime = "10s")
     public CompletableFuture<String> ship(int id) {
       return CompletableFuture.completedFuture("shipped " + id);
     }
 
-    @Leased(value = "order", key = "#id")
+    @Leased(value = "order", key = "#id", waitTime = "10s")
     public Mono<String> shipAsMono(int id) {
       return Mono.just("shipped " + id);
     }
@@ -109,7 +109,7 @@ final class TakenLockTest {
 
   @ParameterizedTest
   @MethodSource("calls")
-  void call_whoseLockStaysTaken_failsAfterTenSeconds(
+  void call_whoseLockStaysTaken_failsAfterItsWaitTime(
       Function<Orders, CompletableFuture<String>> call) {
     take(there, "order:7");
     CompletableFuture<String> result = call.apply(orders);

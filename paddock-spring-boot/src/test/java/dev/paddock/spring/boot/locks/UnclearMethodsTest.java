@@ -4,27 +4,30 @@
  */
 package dev.paddock.spring.boot.locks;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
 import dev.paddock.spring.boot.internal.config.LeasedConfiguration;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
+import jakarta.annotation.PostConstruct;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
-import org.springframework.context.annotation.ClassPathBeanDefinitionScanner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.annotation.Scope;
+import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.core.OverridingClassLoader;
 import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.scheduling.annotation.SchedulingConfigurer;
-import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 
 /** Tests that the startup refuses a method whose default could drop or repeat work. */
 @Tag("ci")
@@ -45,17 +48,26 @@ final class UnclearMethodsTest {
   @Lazy
   static class LazyBoard extends Board {}
 
-  static class Sweep {
-    @Scheduled(fixedDelay = 1)
-    public void sweep() {}
+  @Scope("prototype")
+  static class PrototypeBoard extends Board {}
+
+  @Scope(value = "request", proxyMode = ScopedProxyMode.TARGET_CLASS)
+  static class RequestBoard extends Board {}
+
+  static class BoardFactory {
+    @Bean
+    @Lazy
+    Board board() {
+      return new Board();
+    }
   }
 
-  @Lazy
-  static class LazySweep extends Sweep {}
-
-  static class RegisteredSweep implements SchedulingConfigurer {
-    @Override
-    public void configureTasks(ScheduledTaskRegistrar tasks) {}
+  static class HiddenBoardFactory {
+    @Bean
+    @Lazy
+    Object board() {
+      return new Board();
+    }
   }
 
   static class Report {
@@ -70,38 +82,76 @@ final class UnclearMethodsTest {
     public void clean() {}
   }
 
-  @AutoConfigurationPackage
-  static class InThisPackage {}
-
-  @AutoConfigurationPackage(basePackages = "com.example")
-  static class InAnotherPackage {}
-
   private static void start(Class<?>... beans) {
     new LeasedApplication(beans).close();
   }
 
   @Test
   void unclearMethods_areAllListed_withTheAttributeForEitherMeaning() {
-    assertThatThrownBy(() -> start(Board.class, Orders.class, Sweep.class))
+    assertThatThrownBy(() -> start(Board.class, Orders.class))
         .hasMessageContainingAll("Board.rebuild()", "Board.mail()", "Orders.ship()")
         .hasMessageContainingAll("add waitTime = \"10s\"", "add whenHeld = SKIP");
   }
 
-  @Test
-  void lazyBean_isRefusedAtEachUse() {
-    try (var application = new LeasedApplication(LazyBoard.class)) {
-      for (int use = 0; use < 2; use++) {
-        assertThatThrownBy(() -> application.getBean(Board.class))
-            .hasMessageContaining("Board.rebuild()");
-      }
-    }
+  @ParameterizedTest
+  @ValueSource(
+      classes = {LazyBoard.class, PrototypeBoard.class, RequestBoard.class, BoardFactory.class})
+  void beanThatDoesNotExistYet_isRefusedAtStartup(Class<?> bean) {
+    assertThatThrownBy(() -> start(bean)).hasMessageContainingAll("Board.rebuild()", "waitTime");
+  }
+
+  @Lazy
+  static class LazyListKey {
+    @Leased(value = "seat", key = "#ids", waitTime = "1s")
+    public void run(List<Long> ids) {}
+  }
+
+  @Lazy
+  static class LazyStatic {
+    @Leased(value = "seat", waitTime = "1s")
+    public static void run() {}
+  }
+
+  @Lazy
+  static class LazyInit {
+    @PostConstruct
+    @Leased(value = "seat", waitTime = "1s")
+    public void run() {}
   }
 
   @ParameterizedTest
-  @ValueSource(classes = {Sweep.class, LazySweep.class, RegisteredSweep.class})
-  void keyedMethod_besideAnUnlockedJob_isRefused(Class<?> job) {
-    assertThatThrownBy(() -> start(InThisPackage.class, Orders.class, job))
-        .hasMessageContainingAll("Orders.ship()", "Sweep", "runs on every instance");
+  @ValueSource(classes = {LazyListKey.class, LazyStatic.class, LazyInit.class})
+  void lazyBean_withAnInvalidMethod_isRefusedAtStartup(Class<?> bean) {
+    assertThatThrownBy(() -> start(bean)).hasMessageContaining(bean.getSimpleName() + ".run()");
+  }
+
+  @Lazy
+  static class LazyReport extends Report {}
+
+  @Test
+  void validLazyBean_createsNeitherItselfNorTheLock_andIsNoJobYet() {
+    try (var application = new AnnotationConfigApplicationContext()) {
+      application.registerBean(
+          "lock", LeaseLock.class, LeasedApplication::newLock, bean -> bean.setLazyInit(true));
+      application.registerBean("first", LazyReport.class);
+      application.registerBean("second", LazyReport.class);
+      application.register(PaddockProperties.class, LeasedConfiguration.class);
+
+      application.refresh();
+
+      assertThat(application.getBeanFactory().getSingletonNames())
+          .doesNotContain("lock", "first", "second");
+    }
+  }
+
+  @Test
+  void lazyBean_whoseDeclaredTypeHidesTheMethod_isRefusedAtEachUse() {
+    try (var application = new LeasedApplication(HiddenBoardFactory.class)) {
+      for (int use = 0; use < 2; use++) {
+        assertThatThrownBy(() -> application.getBean("board"))
+            .hasMessageContaining("Board.rebuild()");
+      }
+    }
   }
 
   static class Absent {}
@@ -111,7 +161,7 @@ final class UnclearMethodsTest {
   }
 
   @Test
-  void keyedMethod_besideALazyBeanThatNamesAnAbsentClass_starts() throws ClassNotFoundException {
+  void lazyBeanThatNamesAnAbsentClass_isIgnored() throws ClassNotFoundException {
     ClassLoader loader =
         new OverridingClassLoader(getClass().getClassLoader()) {
           @Override
@@ -128,7 +178,7 @@ final class UnclearMethodsTest {
     try (var application = new AnnotationConfigApplicationContext()) {
       application.registerBean(LeaseLock.class, LeasedApplication::newLock);
       application.registerBeanDefinition("exporter", exporter);
-      application.register(Orders.class, PaddockProperties.class, LeasedConfiguration.class);
+      application.register(Report.class, PaddockProperties.class, LeasedConfiguration.class);
 
       assertThatNoException().isThrownBy(application::refresh);
     }
@@ -146,30 +196,58 @@ final class UnclearMethodsTest {
         .hasStackTraceContaining("Deposits.deposit()");
   }
 
-  @Test
-  void keyedMethod_besideALockedJob_starts() {
-    assertThatNoException().isThrownBy(() -> start(Orders.class, Report.class));
+  static class Counter {
+    @Leased(value = "count", key = "#id")
+    public int count(int id) {
+      return id;
+    }
+  }
+
+  static class CountingJob {
+    @Scheduled(fixedDelay = 1)
+    @Leased("report")
+    public int count() {
+      return 1;
+    }
+  }
+
+  static class CatchingUpCounter {
+    @Scheduled(cron = "@daily")
+    @Leased(value = "count", waitTime = "1s", catchUpWithin = "1h")
+    public int count() {
+      return 1;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {Counter.class, CountingJob.class, CatchingUpCounter.class})
+  void refusal_ofAPrimitiveResult_doesNotAdviseSkip(Class<?> bean) {
+    assertThatThrownBy(() -> start(bean, Cleanup.class))
+        .hasMessageContaining(bean.getSimpleName() + ".count()")
+        .hasMessageNotContaining("SKIP");
+  }
+
+  static class Counters {
+    @Leased(value = "count", waitTime = "0s")
+    public int count() {
+      return 1;
+    }
+
+    @Leased(value = "hourly", atLeastFor = "1h")
+    public int failHourly() {
+      throw new ArithmeticException();
+    }
   }
 
   @Test
-  void keyedMethod_besideALibrarysJobs_starts() {
-    assertThatNoException()
-        .isThrownBy(
-            () -> start(InAnotherPackage.class, Orders.class, Sweep.class, RegisteredSweep.class));
-  }
+  void takenLock_ofAPrimitiveResult_doesNotAdviseSkip() {
+    try (var application = new LeasedApplication(Counters.class)) {
+      Counters counters = application.getBean(Counters.class);
+      var _ = application.getBean(LeaseLock.class).tryAcquire("count", LeaseOptions.defaults());
+      assertThatThrownBy(counters::failHourly).isInstanceOf(ArithmeticException.class);
 
-  @Test
-  void keyedMethod_besideAScannedJobInAnotherPackage_isRefused() {
-    try (var application = new AnnotationConfigApplicationContext()) {
-      var scanner = new ClassPathBeanDefinitionScanner(application, false);
-      scanner.setResourcePattern("UnclearMethodsTest$Sweep.class");
-      scanner.addIncludeFilter((reader, readers) -> true);
-      scanner.scan(getClass().getPackageName());
-      application.registerBean(LeaseLock.class, LeasedApplication::newLock);
-      application.register(
-          InAnotherPackage.class, Orders.class, PaddockProperties.class, LeasedConfiguration.class);
-
-      assertThatThrownBy(application::refresh).hasMessageContaining("Sweep.sweep()");
+      assertThatThrownBy(counters::count).hasMessageEndingWith("Set a longer waitTime.");
+      assertThatThrownBy(counters::failHourly).hasMessageEndingWith("retry inside the method.");
     }
   }
 

@@ -57,7 +57,7 @@ final class StartupMetersIT {
   }
 
   static class Orders {
-    @Leased(value = "${orders.lock}", key = "#p0")
+    @Leased(value = "${orders.lock}", key = "#p0", waitTime = "10s")
     public void ship(String id) {}
 
     @Leased(value = "order:archive", whenHeld = Leased.WhenHeld.SKIP)

@@ -95,7 +95,7 @@ final class NearCacheIT {
     @CacheEvict(cacheNames = "books", key = "#p0")
     public void evict(String id) {}
 
-    @Leased("job")
+    @Leased(value = "job", waitTime = "10s")
     public String leased(Supplier<String> body) {
       return body.get();
     }

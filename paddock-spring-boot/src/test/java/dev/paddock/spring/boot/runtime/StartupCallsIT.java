@@ -60,7 +60,7 @@ final class StartupCallsIT {
       new AnnotationConfigApplicationContext();
 
   static class Jobs {
-    @Leased("import")
+    @Leased(value = "import", waitTime = "10s")
     public void run(Runnable job) {
       job.run();
     }

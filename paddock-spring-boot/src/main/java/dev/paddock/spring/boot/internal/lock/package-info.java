@@ -7,9 +7,9 @@
  *
  * <p>{@code LeasedInterceptor} is the interceptor, {@code LockKeyExpression} names the lock, {@code
  * LeasedCallStarter} gets its lease, and {@code LeasedCall} holds it for one call. {@code
- * WhenHeldRule} decides whether a call skips, waits or fails, and {@code LeasedRefusals} stops the
- * startup if that is unclear. {@code LazyLeaseLock} builds the lock unless the application has its
- * own.
+ * EachKeyStarter} gets the leases of a call with several keys. {@code WhenHeldRule} decides whether
+ * a call skips, waits or fails, and {@code LeasedRefusals} stops the startup if that is unclear.
+ * {@code LazyLeaseLock} builds the lock unless the application has its own.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.lock;
