@@ -13,14 +13,15 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.r2dbc.spi.R2dbcException;
+import jakarta.persistence.EntityManager;
 import java.sql.SQLException;
-import org.hibernate.engine.jdbc.spi.JdbcCoordinator;
-import org.hibernate.engine.spi.SharedSessionContractImplementor;
-import org.hibernate.resource.jdbc.LogicalConnection;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.Test;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.beans.BeanUtils;
 import org.springframework.dao.QueryTimeoutException;
+import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionSystemException;
 
 /**
@@ -38,11 +39,10 @@ final class OverloadHintsTest {
   @Test
   void nativeImage_canTellWhetherAWaitingSessionHoldsAConnection() {
     assertThat(hints)
-        .matches(
-            reflection()
-                .onMethodInvocation(SharedSessionContractImplementor.class, "getJdbcCoordinator"))
-        .matches(reflection().onMethodInvocation(JdbcCoordinator.class, "getLogicalConnection"))
-        .matches(reflection().onMethodInvocation(LogicalConnection.class, "isPhysicallyConnected"));
+        .matches(reflection().onType(ConnectionHolder.class))
+        .matches(reflection().onType(EntityManagerHolder.class))
+        .matches(reflection().onType(EntityManager.class))
+        .matches(reflection().onType(SessionImplementor.class));
   }
 
   @Test

@@ -8,6 +8,8 @@
  * <p>{@code CallerScope} is the entry point. {@code SubscriberLocals} and {@code CoroutineLocals}
  * use optional libraries, and are loaded only for asynchronous methods and suspend functions.
  * {@code FatalErrors} brings such code's fatal errors back to the caller.
+ *
+ * <p>{@code DatabaseResources} finds the caller's JDBC connections and JPA sessions.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.context;

@@ -11,6 +11,7 @@ import dev.paddock.internal.adopt.Protector;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.adopt.miss.UnsharedKey;
+import dev.paddock.spring.boot.internal.context.DatabaseResources;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,7 +40,9 @@ public record UnsharedEntry(Protector protector, boolean storesResult, Object id
       Protector protector, Supplier<T> method) {
     Supplier<Claimant> caller =
         () ->
-            Claimant.UNKNOWN.withDbConnection(HeldDbConnections.anyOnThisThread()).withoutWaiting();
+            Claimant.UNKNOWN
+                .withDbConnection(DatabaseResources.mayHoldConnection())
+                .withoutWaiting();
     UnsharedKey<T> key = new UnsharedKey<>(() -> protector, method);
     return new ClaimLoop<>(key, caller, ActiveLoad.current(), null)
         .get(load -> load.run(method::get));

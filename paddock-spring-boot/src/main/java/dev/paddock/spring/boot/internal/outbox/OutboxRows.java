@@ -8,6 +8,8 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.spring.boot.internal.context.DatabaseResources;
+import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
@@ -23,7 +25,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.UncategorizedSQLException;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
@@ -122,8 +123,8 @@ final class OutboxRows extends UniqueSynchronization {
    */
   private boolean isBoundToThread() {
     return resourcesAtSuspension == null
-        || TransactionSynchronizationManager.getResourceMap().values().stream()
-            .filter(ConnectionHolder.class::isInstance)
+        || DatabaseResources.connections().stream()
+            .map(BoundConnection::holder)
             .anyMatch(resourcesAtSuspension::contains);
   }
 

@@ -4,15 +4,14 @@
  */
 package dev.paddock.spring.boot.internal.outbox;
 
+import dev.paddock.spring.boot.internal.context.DatabaseResources;
+import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.datasource.ConnectionHolder;
-import org.springframework.transaction.support.ResourceHolder;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Records when a transaction began, which bounds the age of the data that it can see. */
 final class TransactionStart {
@@ -26,7 +25,7 @@ final class TransactionStart {
   private @Nullable Long startNanos = LAST_TRANSACTION_END_NANOS.get();
 
   /** Caches whether each connection is at READ COMMITTED, because asking may cost a round trip. */
-  private final Map<ConnectionHolder, Boolean> readCommittedByConnection = new HashMap<>();
+  private final Map<BoundConnection, Boolean> readCommittedByConnection = new HashMap<>();
 
   void onBegin() {
     startNanos = System.nanoTime();
@@ -68,24 +67,15 @@ final class TransactionStart {
    * such as a MyBatis session, may cache what they have read and so miss a commit.
    */
   private boolean seesLatestCommits() {
-    List<Object> resources =
-        TransactionSynchronizationManager.getResourceMap().values().stream()
-            .filter(ResourceHolder.class::isInstance)
-            .toList();
-    return !resources.isEmpty()
-        && resources.stream().allMatch(ConnectionHolder.class::isInstance)
-        && resources.stream()
+    List<BoundConnection> connections = DatabaseResources.connections();
+    return !connections.isEmpty()
+        && !DatabaseResources.hasMoreThanConnections()
+        && connections.stream()
             .allMatch(each ->
-                readCommittedByConnection.computeIfAbsent(
-                    (ConnectionHolder) each, TransactionStart::isReadCommitted));
+                readCommittedByConnection.computeIfAbsent(each, TransactionStart::isReadCommitted));
   }
 
-  private static boolean isReadCommitted(ConnectionHolder holder) {
-    try {
-      return holder.getConnection().getTransactionIsolation()
-          == Connection.TRANSACTION_READ_COMMITTED;
-    } catch (SQLException | RuntimeException unknown) {
-      return false;
-    }
+  private static boolean isReadCommitted(BoundConnection connection) {
+    return Objects.equals(connection.isolation(), Connection.TRANSACTION_READ_COMMITTED);
   }
 }
