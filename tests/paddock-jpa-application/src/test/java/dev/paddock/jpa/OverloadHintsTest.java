@@ -8,6 +8,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.aot.hint.predicate.RuntimeHintsPredicates.reflection;
 
 import com.mongodb.MongoException;
+import com.mysql.cj.MysqlConnection;
+import com.mysql.cj.Session;
+import com.mysql.cj.jdbc.JdbcConnection;
+import com.mysql.cj.protocol.ServerSession;
 import dev.paddock.spring.boot.internal.aot.PaddockRuntimeHints;
 import io.grpc.Status;
 import io.grpc.StatusException;
@@ -17,6 +21,7 @@ import jakarta.persistence.EntityManager;
 import java.sql.SQLException;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.Test;
+import org.mariadb.jdbc.client.Context;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.beans.BeanUtils;
 import org.springframework.dao.QueryTimeoutException;
@@ -25,8 +30,8 @@ import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionSystemException;
 
 /**
- * Tests the native-image hints for overload detection. They are tested here because only this
- * module has all the libraries that Paddock calls by reflection.
+ * Tests the native-image hints for overload detection and MySQL's drivers. Only this module has all
+ * the libraries that Paddock calls by reflection.
  */
 final class OverloadHintsTest {
   private final RuntimeHints hints = new RuntimeHints();
@@ -43,6 +48,17 @@ final class OverloadHintsTest {
         .matches(reflection().onType(EntityManagerHolder.class))
         .matches(reflection().onType(EntityManager.class))
         .matches(reflection().onType(SessionImplementor.class));
+  }
+
+  @Test
+  void nativeImage_canTellWhetherAMySqlTransactionHasBegun() {
+    assertThat(hints)
+        .matches(reflection().onType(JdbcConnection.class))
+        .matches(reflection().onMethodInvocation(MysqlConnection.class, "getSession"))
+        .matches(reflection().onMethodInvocation(Session.class, "getServerSession"))
+        .matches(reflection().onMethodInvocation(ServerSession.class, "inTransactionOnServer"))
+        .matches(reflection().onMethodInvocation(org.mariadb.jdbc.Connection.class, "getContext"))
+        .matches(reflection().onMethodInvocation(Context.class, "getServerStatus"));
   }
 
   @Test
