@@ -5,19 +5,18 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.spring.boot.internal.context.DatabaseResources;
+import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.WeakHashMap;
-import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Decides whether a value that the calling thread loads may be stored. The value must be committed
@@ -28,10 +27,8 @@ import org.springframework.util.ClassUtils;
  * snapshot or its own uncommitted writes, and Spring cannot tell whether it does.
  */
 final class TransactionPolicy {
-  private static final boolean HAS_SPRING_JDBC =
-      ClassUtils.isPresent(
-          "org.springframework.jdbc.datasource.ConnectionHolder",
-          TransactionPolicy.class.getClassLoader());
+  private static final Map<Object, Boolean> READ_COMMITTED_BY_DATA_SOURCE =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   private final String cacheName;
   private final CacheMethods methods;
@@ -93,46 +90,23 @@ final class TransactionPolicy {
     if (declared != null && declared != TransactionDefinition.ISOLATION_DEFAULT) {
       return declared == TransactionDefinition.ISOLATION_READ_COMMITTED;
     }
-    return HAS_SPRING_JDBC && JdbcIsolation.defaultsToReadCommitted();
+    List<BoundConnection> connections = DatabaseResources.connections();
+    return !connections.isEmpty()
+        && connections.stream().allMatch(TransactionPolicy::defaultsToReadCommitted);
   }
 
-  /** Isolates the JDBC calls, so that the outer class loads without Spring JDBC. */
-  private static final class JdbcIsolation {
-    private static final Map<Object, Boolean> READ_COMMITTED_BY_DATA_SOURCE =
-        Collections.synchronizedMap(new WeakHashMap<>());
-
-    private JdbcIsolation() {}
-
-    static boolean defaultsToReadCommitted() {
-      boolean found = false;
-      for (Map.Entry<Object, Object> resource :
-          TransactionSynchronizationManager.getResourceMap().entrySet()) {
-        if (resource.getValue() instanceof ConnectionHolder holder) {
-          Boolean known = READ_COMMITTED_BY_DATA_SOURCE.get(resource.getKey());
-          if (known == null) {
-            known = usesReadCommitted(holder);
-            if (known == null) {
-              return false;
-            }
-            READ_COMMITTED_BY_DATA_SOURCE.put(resource.getKey(), known);
-          }
-          if (!known) {
-            return false;
-          }
-          found = true;
-        }
-      }
-      return found;
+  private static boolean defaultsToReadCommitted(BoundConnection connection) {
+    Boolean known = READ_COMMITTED_BY_DATA_SOURCE.get(connection.dataSource());
+    if (known != null) {
+      return known;
     }
-
-    private static @Nullable Boolean usesReadCommitted(ConnectionHolder holder) {
-      try {
-        return holder.getConnection().getTransactionIsolation()
-            == Connection.TRANSACTION_READ_COMMITTED;
-      } catch (SQLException | RuntimeException e) {
-        // Report the level as unknown, so that the next load queries it again.
-        return null;
-      }
+    Integer isolation = connection.isolation();
+    if (isolation == null) {
+      // Remember nothing, so that the next load asks again.
+      return false;
     }
+    boolean readCommitted = isolation == Connection.TRANSACTION_READ_COMMITTED;
+    READ_COMMITTED_BY_DATA_SOURCE.put(connection.dataSource(), readCommitted);
+    return readCommitted;
   }
 }
