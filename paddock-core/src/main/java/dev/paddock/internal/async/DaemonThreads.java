@@ -5,7 +5,6 @@
 package dev.paddock.internal.async;
 
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,30 +19,23 @@ public final class DaemonThreads implements ThreadFactory {
   private final ThreadFactory threads;
   private final @Nullable ClassLoader loader = applicationLoader();
 
-  private DaemonThreads(ThreadFactory threads) {
-    this.threads = threads;
+  private DaemonThreads(Thread.Builder builder) {
+    this.threads = builder.inheritInheritableThreadLocals(false).factory();
   }
 
   /** Returns a factory of platform threads that all have the given name. */
   public static ThreadFactory named(String name) {
-    return new DaemonThreads(task -> newPlatformThread(task, name));
+    return new DaemonThreads(Thread.ofPlatform().daemon().name(name));
   }
 
   /** Returns a factory of platform threads whose names are the prefix and a number. */
   public static ThreadFactory numbered(String prefix) {
-    AtomicLong count = new AtomicLong();
-    return new DaemonThreads(task -> newPlatformThread(task, prefix + count.incrementAndGet()));
+    return new DaemonThreads(Thread.ofPlatform().daemon().name(prefix, 1));
   }
 
   /** Returns a factory of virtual threads. */
   public static ThreadFactory virtual() {
-    return new DaemonThreads(Thread.ofVirtual().inheritInheritableThreadLocals(false).factory());
-  }
-
-  private static Thread newPlatformThread(Runnable task, String name) {
-    Thread thread = new Thread(null, task, name, 0, false);
-    thread.setDaemon(true);
-    return thread;
+    return new DaemonThreads(Thread.ofVirtual());
   }
 
   /**
