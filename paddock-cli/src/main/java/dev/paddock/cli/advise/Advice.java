@@ -22,7 +22,7 @@ final class Advice {
 
   private static final double MIN_DELTA_SECONDS = 0.001;
 
-  /** The largest acceptable fraction of expiries that early refresh fails to prevent. */
+  /** The largest acceptable fraction of refreshes that start too late. */
   private static final double MAX_MISS_PROBABILITY = 0.01;
 
   private static final double BETA_MAX = 10;
@@ -237,7 +237,7 @@ final class Advice {
           "W - 1 / rate; W: beta x 3 loads, at least beta x 100 ms and at most half the TTL");
       addEstimate(
           all,
-          "expiries that callers still see, early-refresh = " + b,
+          "refreshes that start too late, early-refresh = " + b,
           100 * missProbability(beta),
           "%",
           "e^(-rate (W - load)), or the chance that no process has had 8 hits if that is larger");
@@ -266,7 +266,7 @@ final class Advice {
             + " the TTL");
     addEstimate(
         all,
-        "expiries that callers still see, beta = " + b,
+        "refreshes that start too late, beta = " + b,
         100 * missProbability(beta),
         "%",
         "e^(-rate D beta e^(-load / (D beta))): no refresh started in time");
@@ -299,7 +299,7 @@ final class Advice {
                 0,
                 "",
                 "off",
-                "with any beta up to 10, callers see more than 1 % of expiries"));
+                "with any beta up to 10, more than 1 % of refreshes start too late"));
       } else {
         addEstimate(all, name, beta(), "", betaReason());
       }
@@ -321,8 +321,9 @@ final class Advice {
       return "as given";
     }
     return beta() == 1
-        ? settingName("the XFetch paper's optimum; ", "") + "callers see less than 1 % of expiries"
-        : "the smallest value, in steps of 0.5, at which callers see at most 1 % of expiries";
+        ? settingName("the XFetch paper's optimum; ", "")
+            + "less than 1 % of refreshes start too late"
+        : "the smallest value, in steps of 0.5, at which at most 1 % of refreshes start too late";
   }
 
   List<String> remarks() {
@@ -330,16 +331,18 @@ final class Advice {
     if (mode == Mode.ADOPTED && !isEarlyRefreshWorthIt()) {
       all.add(
           missProbability(beta()) > MAX_MISS_PROBABILITY
-              ? "With early-refresh, callers would still see "
+              ? "With early-refresh, "
                   + Seconds.formatNumber(100 * missProbability(beta()))
-                  + " % of the expiries. Raise time-to-live, or try early-refresh-at=0.7."
+                  + " % of the refreshes would start too late. Raise time-to-live, or try"
+                  + " early-refresh-at=0.7."
               : "With early-refresh more than a quarter of the TTL is lost: raise time-to-live.");
     } else if (mode == Mode.NATIVE && !isEarlyRefreshWorthIt()) {
       all.add(
           missProbability(beta()) > MAX_MISS_PROBABILITY
-              ? "The key is read too rarely for early refresh: callers would still see "
+              ? "The key is read too rarely for early refresh: "
                   + Seconds.formatNumber(100 * missProbability(beta()))
-                  + " % of the expiries. Serve stale values where that is allowed."
+                  + " % of the refreshes would start too late. Serve stale values where that is"
+                  + " allowed."
               : "With early refresh more than a quarter of the TTL is lost: prefer serveStaleFor,"
                   + " or earlyRefreshAt(0.8).");
     }
