@@ -83,44 +83,56 @@ final class EachKeyStoresIT {
     return resource;
   }
 
-  /** Starts a store, and returns the property that selects it. */
-  private String start(Store store) throws Exception {
+  /** Starts a store and the application's Redis, and returns the properties that select them. */
+  private String[] start(Store store) throws Exception {
     return switch (store) {
-      case REDIS -> "spring.data.redis.url=" + closeLater(RedisServerProcess.start()).uri();
-      case CLUSTER ->
-          "spring.data.redis.cluster.nodes="
-              + closeLater(RedisClusterProcess.start()).uri().replace("redis://", "");
-      case REDLOCK ->
-          "paddock.leases.uri=" + closeLater(new RelayedStore(RelayedStore.Kind.REDLOCK)).uri();
+      case REDIS -> new String[] {startRedis()};
+      case CLUSTER -> {
+        String nodes = closeLater(RedisClusterProcess.start()).uri().replace("redis://", "");
+        yield new String[] {"spring.data.redis.cluster.nodes=" + nodes};
+      }
+      case REDLOCK -> besideRedis(closeLater(new RelayedStore(RelayedStore.Kind.REDLOCK)).uri());
       case ETCD -> {
         assumeTrue(Server.Etcd.isInstalled(), "etcd is not installed");
-        yield propertyFor("etcd", new Server.Etcd());
+        yield besideRedis("etcd", new Server.Etcd());
       }
-      case ZOOKEEPER -> propertyFor("zookeeper", new Server.ZooKeeper());
+      case ZOOKEEPER -> besideRedis("zookeeper", new Server.ZooKeeper());
     };
   }
 
-  private String propertyFor(String scheme, Server server) {
-    running.push(server::stop);
-    return "paddock.leases.uri=" + scheme + "://127.0.0.1:" + server.port();
+  private String startRedis() {
+    return "spring.data.redis.url=" + closeLater(RedisServerProcess.start()).uri();
   }
 
-  private ConfigurableApplicationContext startInstance(String store) {
+  private String[] besideRedis(String scheme, Server server) {
+    running.push(server::stop);
+    return besideRedis(scheme + "://127.0.0.1:" + server.port());
+  }
+
+  private String[] besideRedis(String storeUri) {
+    return new String[] {startRedis(), "paddock.leases.uri=" + storeUri};
+  }
+
+  private ConfigurableApplicationContext startInstance(String[] servers) {
     return closeLater(
         new SpringApplicationBuilder(Accounts.class)
             .bannerMode(Banner.Mode.OFF)
             .logStartupInfo(false)
             .registerShutdownHook(false)
-            .properties(store, "paddock.command-timeout=30s", "paddock.connect-timeout=30s")
+            .properties(servers)
+            .properties(
+                "spring.cache.type=none",
+                "paddock.command-timeout=30s",
+                "paddock.connect-timeout=30s")
             .run());
   }
 
   @ParameterizedTest
   @EnumSource
   void callsWithSeveralKeys_excludeEachOther_andKeepAllLocksOrNone(Store store) throws Exception {
-    String property = start(store);
-    ConfigurableApplicationContext first = startInstance(property);
-    ConfigurableApplicationContext second = startInstance(property);
+    String[] servers = start(store);
+    ConfigurableApplicationContext first = startInstance(servers);
+    ConfigurableApplicationContext second = startInstance(servers);
     Accounts here = first.getBean(Accounts.class);
     Accounts there = second.getBean(Accounts.class);
 

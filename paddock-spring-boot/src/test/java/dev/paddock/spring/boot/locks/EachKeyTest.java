@@ -59,11 +59,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @Timeout(120)
 final class EachKeyTest {
   private static final Duration LIMIT = Duration.ofSeconds(30);
-  private static final Runnable NOTHING = () -> {};
-  private static final Runnable NEVER =
-      () -> {
-        throw new AssertionError("the method ran");
-      };
 
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private final AnnotationConfigApplicationContext context =
@@ -154,6 +149,10 @@ final class EachKeyTest {
                     : method.invoke(store, arguments));
   }
 
+  private void mustNotRun() {
+    throw new AssertionError("the method ran");
+  }
+
   private List<String> held() {
     return lock.held().stream().map(Lease::name).sorted().toList();
   }
@@ -202,7 +201,7 @@ final class EachKeyTest {
   void oneTakenLock_failsTheCall_whichKeepsNoOther() {
     takeAsRival("seat:3");
 
-    assertThatThrownBy(() -> seats.bookNow(List.of(1, 2, 3, 4), NEVER))
+    assertThatThrownBy(() -> seats.bookNow(List.of(1, 2, 3, 4), this::mustNotRun))
         .isInstanceOf(LeaseTimeoutException.class)
         .hasMessageContaining("\"seat:3\"");
 
@@ -214,14 +213,14 @@ final class EachKeyTest {
   void elementsOfArraysAndSets_getTheLocksThatKeyNames() {
     String longKey = "x".repeat(300);
     for (Object key : List.of(1, longKey, List.of("eu", 7))) {
-      seats.bookOne(key, NOTHING);
+      seats.bookOne(key, () -> {});
     }
     List<String> named = List.copyOf(requests);
     requests.clear();
 
-    seats.book(new int[] {1}, NOTHING);
-    seats.book(new String[] {longKey}, NOTHING);
-    seats.book(Set.of(List.of("eu", 7)), NOTHING);
+    seats.book(new int[] {1}, () -> {});
+    seats.book(new String[] {longKey}, () -> {});
+    seats.book(Set.of(List.of("eu", 7)), () -> {});
 
     assertThat(requests).hasSize(3).isEqualTo(named);
   }
@@ -251,7 +250,7 @@ final class EachKeyTest {
   }
 
   private void assertRefused(Object ids, String problem) {
-    assertThatThrownBy(() -> seats.book(ids, NEVER))
+    assertThatThrownBy(() -> seats.book(ids, this::mustNotRun))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("Seats.book()", problem);
   }
@@ -270,7 +269,8 @@ final class EachKeyTest {
   @Test
   @Tag("ci")
   void methodThatThrows_releasesAllLocks() {
-    assertThatThrownBy(() -> seats.book(List.of(1, 2), NEVER)).hasMessage("the method ran");
+    assertThatThrownBy(() -> seats.book(List.of(1, 2), this::mustNotRun))
+        .hasMessage("the method ran");
 
     assertThat(held()).isEmpty();
   }
@@ -299,7 +299,7 @@ final class EachKeyTest {
     requests.clear();
     latency = Duration.ofMillis(100);
 
-    assertThatThrownBy(() -> seats.bookSoon(List.of(1, 2, 3, 4), NEVER))
+    assertThatThrownBy(() -> seats.bookSoon(List.of(1, 2, 3, 4), this::mustNotRun))
         .isInstanceOf(LeaseTimeoutException.class)
         .hasMessageContainingAll("\"seat:4\"", "PT0.15S", "Set a longer waitTime")
         .hasMessageNotContaining("SKIP");
@@ -313,7 +313,7 @@ final class EachKeyTest {
   void storeThatFailsForOneKey_failsTheCall_whichKeepsNoOther() {
     unreachableLock = "seat:2";
 
-    assertThatThrownBy(() -> seats.bookSoon(List.of(1, 2), NEVER))
+    assertThatThrownBy(() -> seats.bookSoon(List.of(1, 2), this::mustNotRun))
         .isInstanceOf(StoreException.class);
 
     assertThat(requests).contains("seat:1");
@@ -330,7 +330,7 @@ final class EachKeyTest {
             "seat:1",
             () -> {
               caller.complete(Thread.currentThread());
-              assertThatThrownBy(() -> seats.book(List.of(1, 2), NEVER))
+              assertThatThrownBy(() -> seats.book(List.of(1, 2), this::mustNotRun))
                   .isInstanceOf(PaddockInterruptedException.class);
               assertThat(Thread.interrupted()).isTrue();
             });
@@ -346,7 +346,7 @@ final class EachKeyTest {
   @Tag("ci")
   void lockLostDuringTheWaitForAnother_keepsTheMethodFromRunning() {
     Lease rival = takeAsRival("seat:2");
-    var call = startAndAwaitLock("seat:1", () -> seats.book(List.of(1, 2), NEVER));
+    var call = startAndAwaitLock("seat:1", () -> seats.book(List.of(1, 2), this::mustNotRun));
 
     DirectLeaseOps.expire(lease("seat:1"));
     rival.release();
@@ -425,7 +425,7 @@ final class EachKeyTest {
         List.of(1, 2),
         () -> {
           seats.bookNow(List.of(2, 3), () -> assertThat(held()).contains("seat:3"));
-          assertThatThrownBy(() -> seats.bookNow(List.of(2, 3, 4), NEVER))
+          assertThatThrownBy(() -> seats.bookNow(List.of(2, 3, 4), this::mustNotRun))
               .isInstanceOf(LeaseTimeoutException.class);
           assertThat(held()).containsExactly("seat:1", "seat:2", "seat:4");
         });
@@ -457,11 +457,11 @@ final class EachKeyTest {
     takeAsRival("seat:5");
 
     inTransaction(() -> {
-      seats.swap(1, 2, NOTHING);
-      seats.swap(3, 2, NOTHING);
-      assertThatThrownBy(() -> seats.bookNow(List.of(3, 4, 5), NEVER))
+      seats.swap(1, 2, () -> {});
+      seats.swap(3, 2, () -> {});
+      assertThatThrownBy(() -> seats.bookNow(List.of(3, 4, 5), this::mustNotRun))
           .isInstanceOf(LeaseTimeoutException.class);
-      seats.bookOne(3, NOTHING);
+      seats.bookOne(3, () -> {});
       assertThat(held()).containsExactly("seat:1", "seat:2", "seat:3", "seat:5");
     });
 
@@ -477,11 +477,11 @@ final class EachKeyTest {
       TransactionLeases.getOrRegister().tryKeep(Collections.nCopies(49_998, filler), Duration.ZERO);
       var _ = filler.leave();
 
-      assertThatThrownBy(() -> seats.book(List.of(1, 2, 3), NEVER))
+      assertThatThrownBy(() -> seats.book(List.of(1, 2, 3), this::mustNotRun))
           .hasMessageContaining("more than 50000 locks");
       assertThat(held()).containsExactly("filler");
 
-      seats.book(List.of(1, 2), NOTHING);
+      seats.book(List.of(1, 2), () -> {});
       assertThat(held()).containsExactly("filler", "seat:1", "seat:2");
     });
   }
@@ -490,7 +490,7 @@ final class EachKeyTest {
   @Tag("ci")
   void shutdown_waitsForACallThatHasSomeOfItsLocks() throws InterruptedException {
     Lease rival = takeAsRival("seat:2");
-    var call = startAndAwaitLock("seat:1", () -> seats.book(List.of(1, 2), NOTHING));
+    var call = startAndAwaitLock("seat:1", () -> seats.book(List.of(1, 2), () -> {}));
     await().atMost(LIMIT).until(() -> Collections.frequency(requests, "seat:2") > 1);
     Thread closer = new Thread(context::close);
 

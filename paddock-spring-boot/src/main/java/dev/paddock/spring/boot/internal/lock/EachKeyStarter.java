@@ -71,7 +71,7 @@ final class EachKeyStarter {
       if (!hasAcquired && !share.reused()) {
         hasAcquired = true;
         // A shutdown would otherwise close the store under this lease, and leave it to expire.
-        runningCalls.addStart(begunOrGivenUp);
+        runningCalls.addStart(this, begunOrGivenUp);
       }
     }
   }
