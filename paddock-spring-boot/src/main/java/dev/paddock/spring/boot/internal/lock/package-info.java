@@ -5,11 +5,11 @@
 /**
  * Leased methods and the lock adapters.
  *
- * <p>{@code LeasedInterceptor} is the interceptor, {@code LockKeyExpression} names the lock, {@code
- * LeasedCallStarter} gets its lease, and {@code LeasedCall} holds it for one call. {@code
- * EachKeyStarter} gets the leases of a call with several keys. {@code WhenHeldRule} decides whether
- * a call skips, waits or fails, and {@code LeasedRefusals} stops the startup if that is unclear.
- * {@code LazyLeaseLock} builds the lock unless the application has its own.
+ * <p>{@code LeasedInterceptor} is the interceptor, {@code LeasedCallStarter} gets a lock's lease,
+ * and {@code LeasedCall} holds it for one call. {@code EachKeyStarter} gets the leases of a call
+ * with several keys. {@code WhenHeldRule} decides whether a call skips, waits or fails, and {@code
+ * LeasedRefusals} stops the startup if that is unclear. {@code LazyLeaseLock} builds the lock
+ * unless the application has its own.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.lock;

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.lock.declaration;
 
 import dev.paddock.spring.boot.Leased;
 import java.lang.reflect.Method;
@@ -55,12 +55,12 @@ public final class LockKeyExpression {
   private final SpelExpression expression;
   private final Method method;
 
-  static LockKeyExpression forKey(String source, Method method) {
+  public static LockKeyExpression forKey(String source, Method method) {
     rejectSeveralValues(source.strip(), method);
     return new LockKeyExpression("key", source, method);
   }
 
-  static LockKeyExpression forEachKey(String source, Method method) {
+  public static LockKeyExpression forEachKey(String source, Method method) {
     return new LockKeyExpression("eachKey", source, method);
   }
 
@@ -111,7 +111,7 @@ public final class LockKeyExpression {
   }
 
   /** Rejects method parameters in text that is resolved at startup, such as the lock name. */
-  static void rejectMisplacedParameters(Leased leased, Method method) {
+  public static void rejectMisplacedParameters(Leased leased, Method method) {
     Set<String> parameters = parameterTypes(method).keySet();
     String keys = leased.key() + " " + leased.eachKey();
     Stream<String> inName =
@@ -176,12 +176,12 @@ public final class LockKeyExpression {
     }
   }
 
-  String evaluate(Object target, @Nullable Object[] arguments) {
+  public String evaluate(Object target, @Nullable Object[] arguments) {
     return formatKey(valueOf(target, arguments));
   }
 
   /** Returns the distinct texts of the value's elements. */
-  Set<String> evaluateEach(Object target, @Nullable Object[] arguments) {
+  public Set<String> evaluateEach(Object target, @Nullable Object[] arguments) {
     Object value = valueOf(target, arguments);
     Object several = value.getClass().isArray() ? CollectionUtils.arrayToList(value) : value;
     if (!(several instanceof Collection<?> elements)) {

@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.lock.declaration;
 
 import java.lang.reflect.Method;
 import java.util.Optional;
@@ -14,11 +14,11 @@ import org.springframework.core.ReactiveAdapter;
 import org.springframework.core.ReactiveAdapterRegistry;
 
 /** The results of skipped calls: null, or an empty {@code Optional}, future or publisher. */
-final class EmptyResults {
+public final class EmptyResults {
   private EmptyResults() {}
 
   /** Returns whether the method's declared type allows the result of a skipped call. */
-  static boolean areAllowedBy(Method method) {
+  public static boolean areAllowedBy(Method method) {
     // For a suspend function, this describes the result that Kotlin's callers see.
     MethodParameter result = new MethodParameter(method, -1);
     Class<?> type = result.getParameterType();

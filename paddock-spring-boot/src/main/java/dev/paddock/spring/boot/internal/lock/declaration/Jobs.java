@@ -2,7 +2,7 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.lock;
+package dev.paddock.spring.boot.internal.lock.declaration;
 
 import java.lang.reflect.Method;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Reads from a method's declaration whether it is a job, which every instance starts. */
-final class Jobs {
+public final class Jobs {
   private static final String MESSAGE_MAPPING =
       "org.springframework.messaging.handler.annotation.MessageMapping";
   private static final List<String> PARAMETERS_WITHOUT_WORK =
@@ -28,12 +28,12 @@ final class Jobs {
 
   private Jobs() {}
 
-  static boolean isScheduled(Method method) {
+  public static boolean isScheduled(Method method) {
     return annotationsOf(method).isPresent(Scheduled.class);
   }
 
   /** Returns whether a method is a runner, or listens only for the application's own lifecycle. */
-  static boolean runsAtStartup(Method method, Class<?> target) {
+  public static boolean runsAtStartup(Method method, Class<?> target) {
     List<Class<?>> inputs = inputs(method);
     boolean isCommandLineRunner =
         CommandLineRunner.class.isAssignableFrom(target)
@@ -44,7 +44,7 @@ final class Jobs {
   }
 
   /** Returns whether a method receives an argument, an event or a message to work on. */
-  static boolean hasInput(Method method) {
+  public static boolean hasInput(Method method) {
     return !inputs(method).isEmpty() || annotationsOf(method).isPresent(MESSAGE_MAPPING);
   }
 
@@ -67,7 +67,7 @@ final class Jobs {
   }
 
   /** Returns the classes that Quartz's {@code JobDetail} beans name, which need not be beans. */
-  static List<Class<?>> quartzJobClasses(ConfigurableListableBeanFactory beans) {
+  public static List<Class<?>> quartzJobClasses(ConfigurableListableBeanFactory beans) {
     ClassLoader loader = beans.getBeanClassLoader();
     if (!ClassUtils.isPresent("org.quartz.JobDetail", loader)) {
       return List.of();
