@@ -2,9 +2,10 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.connection;
+package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.connection.FactoryTraits;
 import java.time.Duration;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;
