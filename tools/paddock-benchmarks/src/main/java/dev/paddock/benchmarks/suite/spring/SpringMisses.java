@@ -47,6 +47,15 @@ public final class SpringMisses {
   private static final String POPULATE_SCRIPT =
       "for i = 0, ARGV[1] - 1 do redis.call('SET', ARGV[2] .. i, ARGV[3]) end";
 
+  /** Starts with the last key, so that a poll is cheap until the writes are almost done. */
+  private static final String ALL_WRITTEN_SCRIPT =
+      """
+      for i = ARGV[1] - 1, 0, -1 do
+        if redis.call('EXISTS', ARGV[2] .. i) ~= tonumber(ARGV[3]) then return 0 end
+      end
+      return 1
+      """;
+
   private record Calls(long count, long nanos) {}
 
   private interface Workload {
@@ -246,26 +255,38 @@ public final class SpringMisses {
     return new Calls(hits.reads(), hits.nanos());
   }
 
-  /** Times evictions until the keys are gone, because Spring evicts in the background. */
   private Calls timeEvictions(Contender contender) throws InterruptedException {
     String prefix = "evicted-" + round++ + "-";
     int keys = scale.coldKeys();
     redis.command(
         "EVAL", POPULATE_SCRIPT, 0, keys, AnnotatedReader.KEY_PREFIX + prefix, Payload.value());
-    Request writes = new Request.Writes(contender, false, prefix, keys, THREADS);
-    long nanos = callWorker(writes, Reply.Elapsed.class).nanos();
-    long returned = System.nanoTime();
-    awaitKeys(0);
-    return new Calls(keys, nanos + System.nanoTime() - returned);
+    return timeWrites(new Request.Writes(contender, false, prefix, keys, THREADS));
   }
 
   private Calls timePuts(Contender contender) throws InterruptedException {
-    int keys = scale.coldKeys();
-    Request writes = new Request.Writes(contender, true, "put-" + round++ + "-", keys, THREADS);
+    return timeWrites(
+        new Request.Writes(contender, true, "put-" + round++ + "-", scale.coldKeys(), THREADS));
+  }
+
+  /**
+   * Times writes until Redis has applied them all, because Spring writes in the background. It
+   * looks only at the values' keys, since the marks that Paddock leaves beside them last for
+   * seconds.
+   */
+  private Calls timeWrites(Request.Writes writes) throws InterruptedException {
     long nanos = callWorker(writes, Reply.Elapsed.class).nanos();
     long returned = System.nanoTime();
-    awaitFills(keys);
-    return new Calls(keys, nanos + System.nanoTime() - returned);
+    String prefix = AnnotatedReader.KEY_PREFIX + writes.prefix();
+    int exists = writes.puts() ? 1 : 0;
+    long applied =
+        await(
+            "applied all writes",
+            () ->
+                Long.valueOf(1)
+                    .equals(
+                        redis.command(
+                            "EVAL", ALL_WRITTEN_SCRIPT, 0, writes.count(), prefix, exists)));
+    return new Calls(writes.count(), nanos + applied - returned);
   }
 
   private Calls timeClear(Contender contender) throws InterruptedException {
@@ -301,10 +322,15 @@ public final class SpringMisses {
         () -> Long.valueOf(expected).equals(redis.command("EVAL", COUNT_VALUES_SCRIPT, 0)));
   }
 
-  private static void await(String state, BooleanSupplier reached) throws InterruptedException {
+  /** Returns when the successful poll began, as a {@link System#nanoTime}. */
+  private static long await(String state, BooleanSupplier reached) throws InterruptedException {
     long start = System.nanoTime();
-    while (!reached.getAsBoolean()) {
-      if (System.nanoTime() - start > Testbed.TIMEOUT.toNanos()) {
+    while (true) {
+      long polled = System.nanoTime();
+      if (reached.getAsBoolean()) {
+        return polled;
+      }
+      if (polled - start > Testbed.TIMEOUT.toNanos()) {
         throw new BenchmarkException("timed out waiting for Redis to have " + state, null);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
