@@ -50,6 +50,8 @@ public enum Benchmark {
   /** Fails if two threads hold the lock at once, or if a fencing token does not grow. */
   CONTENTION(
       "contention", "4 JVMs of 4 threads on a lock with no work inside, against a SET NX loop"),
+  /** Fails if Redis does not have a lock for each key while the work runs. */
+  MULTI_LOCK("multi-lock", "@Leased on 2 and 10 keys, uncontended, against Redisson's multi-lock"),
   SPRING("spring", "hits and a herd through @Cacheable, adopted, against RedisCacheManager alone"),
   /**
    * An "absent row" is a null result that {@code unless} keeps out of the cache. The {@code
@@ -75,7 +77,8 @@ public enum Benchmark {
       "spring-near", "hits and CPU-bound traffic with a near cache, against RedisCacheManager"),
   /** One thread reads 50 values of 200 bytes with {@code CacheAside.getAll} on an adopted cache. */
   SPRING_PAGE(
-      "spring-page", "a warm page of 50 keys, against 50 @Cacheable calls and a hand-written MGET"),
+      "spring-page",
+      "warm and cold pages of 50 keys, against @Cacheable calls and hand-written code"),
   /** A miss calls a method that sleeps for 1 ms. */
   SPRING_VIRTUAL(
       "spring-virtual",

@@ -37,6 +37,8 @@ public enum Contender {
   ADOPTED,
   /** Like {@link #ADOPTED}, with early refresh. */
   ADOPTED_REFRESHING,
+  /** Like {@link #ADOPTED}, with {@code serve-stale-for}. */
+  ADOPTED_SERVING_STALE,
   /** Like {@link #ADOPTED}, with {@code near-max-entries=10000}. */
   ADOPTED_NEAR,
   /** Like {@link #ADOPTED_NEAR}, with {@code near-tracking=false}. */

@@ -15,6 +15,10 @@ public final class Contenders {
   /** The options of an adopted cache that refreshes its values shortly before they expire. */
   public static final Map<String, String> REFRESH_NEAR_EXPIRY = Map.of("early-refresh", "1");
 
+  /** The times add up to the other contenders' TTL, so that the values they store are fresh too. */
+  private static final Map<String, String> SERVE_STALE =
+      Map.of("time-to-live", "50m", "serve-stale-for", "10m");
+
   private Contenders() {}
 
   public static Reader openReader(Contender contender, String uri) {
@@ -37,6 +41,8 @@ public final class Contenders {
       case ADOPTED_REFRESHING ->
           new AnnotatedReader(
               uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), REFRESH_NEAR_EXPIRY);
+      case ADOPTED_SERVING_STALE ->
+          new AnnotatedReader(uri, true, Duration.ofMillis(LuaScript.TTL_MILLIS), SERVE_STALE);
       case ADOPTED_NEAR -> AnnotatedReader.withOption(uri, "near-max-entries", "10000");
       case ADOPTED_NEAR_UNTRACKED ->
           new AnnotatedReader(

@@ -29,10 +29,12 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.MIX_ADDED_CPU, "Spring mix: limited by CPU, added CPU per call"),
           new HeadlineResult(Rows.SPRING_LOADS, "Spring: loads when 200 callers miss one key"),
           new HeadlineResult(Rows.SPRING_HIT_16, "Spring: hits, 16 threads"),
+          new HeadlineResult(Rows.SERVE_STALE_HIT, "Spring: hits with `serve-stale-for`"),
           new HeadlineResult(Rows.VIRTUAL_HIT, "Spring: hits on virtual threads"),
           new HeadlineResult(Rows.VIRTUAL_MISS, "Spring: misses on virtual threads"),
           new HeadlineResult(Rows.PAGE_VS_CALLS, "Spring: a page of 50 keys, against 50 calls"),
           new HeadlineResult(Rows.PAGE_VS_MGET, "Spring: a page of 50 keys, against MGET"),
+          new HeadlineResult(Rows.COLD_PAGE, "Spring: a cold page, against MGET and SETs"),
           new HeadlineResult(Rows.NEAR_HIT, "Spring with a near cache: hits, 16 threads"),
           new HeadlineResult(
               Rows.UNTRACKED_NEAR_HIT, "Spring with a near cache: hits without tracking"),
@@ -55,7 +57,9 @@ record HeadlineResult(Row row, String description) {
           new HeadlineResult(Rows.HIT_16, "Java API: hits, against Lettuce's GET"),
           new HeadlineResult(Rows.HERD_P50, "Java API: from a load's end to a waiter's answer"),
           new HeadlineResult(Rows.LOCK, "Lock: acquire and release, uncontended"),
-          new HeadlineResult(Rows.CONTENDED_WAIT, "Lock: longest wait among 16 threads"));
+          new HeadlineResult(Rows.CONTENDED_WAIT, "Lock: longest wait among 16 threads"),
+          new HeadlineResult(Rows.multiLock(2), "Lock: 2 keys, against Redisson"),
+          new HeadlineResult(Rows.multiLock(10), "Lock: 10 keys, against Redisson"));
 
   Optional<ResultLine> findIn(List<ResultLine> lines) {
     return lines.stream().filter(row::matches).findFirst();

@@ -34,6 +34,9 @@ public final class Rows {
   /** The numbers of items in the orders of {@code spring-own}. An item takes about 100 bytes. */
   public static final List<Integer> ORDER_SIZES = List.of(50, 5_000);
 
+  /** The numbers of keys that one call locks in {@code multi-lock}. */
+  public static final List<Integer> MULTI_LOCK_SIZES = List.of(2, 10);
+
   private static final List<Row> SCALE_INDEPENDENT_ROWS = new ArrayList<>();
 
   public static final Row HIT_1 = registerRow(Benchmark.HIT, "1 thread", "/s", ratioAtLeast(1));
@@ -128,6 +131,8 @@ public final class Rows {
       registerRow(Benchmark.SPRING, "hit, 1 thread", "/s", ratioAtLeast(0.95));
   public static final Row SPRING_HIT_16 =
       registerRow(Benchmark.SPRING, "hit, 16 threads", "/s", ratioAtLeast(0.95));
+  public static final Row SERVE_STALE_HIT =
+      registerRow(Benchmark.SPRING, "hit, with serve-stale-for", "/s", ratioAtLeast(0.95));
   public static final Row SPRING_LOADS =
       registerRow(Benchmark.SPRING, "max loads per herd", "", atMost(1));
   public static final Row SPRING_COMMANDS =
@@ -169,6 +174,8 @@ public final class Rows {
       registerRow(Benchmark.SPRING_PAGE, "warm page, vs 50 calls", "/s", ratioAtLeast(5));
   public static final Row PAGE_VS_MGET =
       registerRow(Benchmark.SPRING_PAGE, "warm page, vs MGET", "us", ratioAtMost(1.5));
+  public static final Row COLD_PAGE =
+      registerRow(Benchmark.SPRING_PAGE, "cold page, vs MGET and SETs", "us", null);
 
   public static final Row VIRTUAL_HIT = registerRow(Benchmark.SPRING_VIRTUAL, "hit", "/s", null);
   public static final Row VIRTUAL_MISS = registerRow(Benchmark.SPRING_VIRTUAL, "miss", "/s", null);
@@ -193,8 +200,11 @@ public final class Rows {
       registerRow(Benchmark.SPRING_WAIT, "errors with open-in-view", "", atMost(0));
   public static final Row NEVER_CACHED =
       registerRow(Benchmark.SPRING_WAIT, "never-cached results", "/s", ratioAtLeast(0.9));
+
+  /** Callers that arrive during a load share a second one, as Redis cannot rule out a write. */
   public static final Row HUNG_REDIS_LOADS =
-      registerRow(Benchmark.SPRING_WAIT, "hung Redis, max loads per key", "", atMost(1));
+      registerRow(Benchmark.SPRING_WAIT, "hung Redis, max loads per key", "", atMost(2));
+
   public static final Row HUNG_REDIS_CALL =
       registerRow(Benchmark.SPRING_WAIT, "hung Redis, second herd", "ms", null);
 
@@ -306,6 +316,10 @@ public final class Rows {
         Benchmark.HERD_SCALE, label, "", atMost(COMMANDS_PER_PROCESS * size.processes()));
   }
 
+  public static Row multiLock(int keys) {
+    return new Row(Benchmark.MULTI_LOCK, keys + " keys", "us", ratioAtMost(1));
+  }
+
   public static Row springClear(Scale scale) {
     String label = "allEntries, " + Numbers.format(scale.clearedKeys()) + " keys";
     return new Row(Benchmark.SPRING_MISS, label, "ms", null);
@@ -353,6 +367,7 @@ public final class Rows {
     for (BatchCall call : BatchCall.values()) {
       BatchCall.SETTINGS.forEach(setting -> all.add(batch(call, setting)));
     }
+    MULTI_LOCK_SIZES.forEach(keys -> all.add(multiLock(keys)));
     for (int items : ORDER_SIZES) {
       all.addAll(List.of(ownManagerAllocation(false, items), ownManagerAllocation(true, items)));
     }

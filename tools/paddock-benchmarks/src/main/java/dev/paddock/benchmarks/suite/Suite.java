@@ -19,6 +19,7 @@ import dev.paddock.benchmarks.suite.cache.Outages;
 import dev.paddock.benchmarks.suite.cache.Throughput;
 import dev.paddock.benchmarks.suite.locks.Contention;
 import dev.paddock.benchmarks.suite.locks.LockBenchmarks;
+import dev.paddock.benchmarks.suite.locks.MultiLocks;
 import dev.paddock.benchmarks.suite.outbox.OutboxWrites;
 import dev.paddock.benchmarks.suite.spring.Footprint;
 import dev.paddock.benchmarks.suite.spring.OwnManagerWrites;
@@ -63,6 +64,7 @@ public final class Suite {
       case FILLS -> ColdFills.throughput(testbed);
       case LEASE -> LockBenchmarks.measure(testbed);
       case CONTENTION -> Contention.measure(testbed);
+      case MULTI_LOCK -> MultiLocks.measure(testbed);
       case SPRING -> SpringAdoption.measure(testbed);
       case SPRING_MISS, SPRING_COST -> springCostResults(benchmark);
       case SPRING_OWN -> OwnManagerWrites.measure(testbed);

@@ -198,6 +198,7 @@ final class BenchmarkIT {
             2, EnumSet.of(Benchmark.SPRING), run -> baseline(run, "spring", "max loads") > 1);
 
     assertThat(line(report, "spring", "hit, 16").get("ratio").asDouble()).isPositive();
+    assertThat(line(report, "spring", "hit, with serve").get("ratio").asDouble()).isPositive();
     assertThat(line(report, "spring", "commands").get("paddock").asDouble()).isEqualTo(1);
     assertThat(line(report, "spring", "max loads").get("paddock").asDouble()).isEqualTo(1);
     assertThat(line(report, "spring", "max loads").get("baseline").asDouble()).isGreaterThan(1);
@@ -236,6 +237,8 @@ final class BenchmarkIT {
           .isPositive()
           .isFinite();
     }
+    // Waiting five seconds for the marks of 50 evictions to expire would give 10 a second.
+    assertThat(paddock(report, "spring-cost", "eviction")).isGreaterThan(15);
     for (String call : List.of("hit", "miss", "absent row", "eviction", "put")) {
       assertThat(baseline(report, "spring-cost", "CPU per " + call)).as(call).isPositive();
       assertThat(baseline(report, "spring-cost", "allocation per " + call))
@@ -467,6 +470,15 @@ final class BenchmarkIT {
             "Redlock with COMMIT, vs scripts alone")) {
       assertThat(line(report, "lease", label).get("paddock").asDouble()).as(label).isPositive();
       assertThat(line(report, "lease", label).get("ratio").asDouble()).as(label).isPositive();
+    }
+  }
+
+  @Test
+  void multiLockBenchmark_twoAndTenKeys_isComparedWithRedisson() {
+    JsonNode report = measure(EnumSet.of(Benchmark.MULTI_LOCK));
+
+    for (String label : List.of("2 keys", "10 keys")) {
+      assertThat(line(report, "multi-lock", label).get("ratio").asDouble()).isPositive().isFinite();
     }
   }
 

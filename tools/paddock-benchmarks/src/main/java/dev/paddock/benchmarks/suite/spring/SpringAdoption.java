@@ -40,6 +40,13 @@ public final class SpringAdoption {
               Throughput.compare(
                   testbed, worker, Contender.ADOPTED, Contender.PLAIN_SPRING, 16, false)));
     }
+    try (WorkerProcess worker = testbed.startWorker()) {
+      Contender stale = Contender.ADOPTED_SERVING_STALE;
+      warmUp(testbed, worker, stale);
+      lines.add(
+          Rows.SERVE_STALE_HIT.of(
+              Throughput.compare(testbed, worker, stale, Contender.PLAIN_SPRING, 16, false)));
+    }
     Pairs commands = new Pairs();
     commands.add(commandsPerHit(testbed, true), commandsPerHit(testbed, false));
     lines.add(Rows.SPRING_COMMANDS.of(commands));

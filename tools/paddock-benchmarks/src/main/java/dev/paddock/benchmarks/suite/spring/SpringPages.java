@@ -4,6 +4,7 @@
  */
 package dev.paddock.benchmarks.suite.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.CacheAside;
@@ -13,16 +14,25 @@ import dev.paddock.benchmarks.results.Pairs;
 import dev.paddock.benchmarks.results.ResultLine;
 import dev.paddock.benchmarks.results.Rows;
 import dev.paddock.benchmarks.testbed.Testbed;
+import dev.paddock.testkit.RedisConsole;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.springframework.data.redis.core.RedisCallback;
 import org.springframework.data.redis.core.RedisTemplate;
+import org.springframework.data.redis.serializer.RedisSerializer;
 
-/** Times a page of cached values. Each way to read it ends with a map of deserialized values. */
+/** Times warm and cold pages. Each way to read a page ends with a map of deserialized values. */
 public final class SpringPages {
   private static final int VALUE_BYTES = 200;
+  private static final Duration TTL = Duration.ofHours(1);
+  private static final RedisSerializer<Object> SERIALIZER = RedisSerializer.java();
   private static final List<String> KEYS =
       IntStream.range(0, 50).mapToObj(i -> "page-" + i).toList();
 
@@ -49,15 +59,89 @@ public final class SpringPages {
           micros.add(page, mget);
         }
       }
-      return List.of(Rows.PAGE_VS_CALLS.of(rates), Rows.PAGE_VS_MGET.of(micros));
+      return List.of(
+          Rows.PAGE_VS_CALLS.of(rates),
+          Rows.PAGE_VS_MGET.of(micros),
+          Rows.COLD_PAGE.of(measureColdPages(testbed, aside, template)));
     } finally {
       testbed.server().console().command("FLUSHALL");
     }
   }
 
+  private static Pairs measureColdPages(
+      Testbed testbed, CacheAside<String, byte[]> aside, RedisTemplate<String, byte[]> template) {
+    Pairs micros = new Pairs();
+    int count = testbed.scale().samples() * testbed.scale().hitPairs();
+    for (int i = -testbed.scale().hitPairs(); i < count; i++) {
+      double page =
+          microsPerColdPage(testbed, "ours" + i, keys -> aside.getAll(keys, SpringPages::load));
+      double byHand = microsPerColdPage(testbed, "plain" + i, keys -> fillByHand(template, keys));
+      if (i >= 0) {
+        micros.add(page, byHand);
+      }
+    }
+    return micros;
+  }
+
+  /** Reads pages of new keys on an empty Redis, and checks that they have been stored. */
+  private static double microsPerColdPage(
+      Testbed testbed, String sample, Function<List<String>, Map<String, byte[]>> read) {
+    RedisConsole redis = testbed.server().console();
+    redis.command("FLUSHALL");
+    AtomicLong pages = new AtomicLong();
+    double micros =
+        microsPerPage(
+            testbed.scale().sampleMillis(),
+            () -> {
+              String prefix = sample + "-" + pages.incrementAndGet() + "-";
+              return read.apply(KEYS.stream().map(key -> prefix + key).toList());
+            });
+    if (!(redis.command("DBSIZE") instanceof Long keys && keys >= pages.get() * KEYS.size())) {
+      throw new BenchmarkException("a cold page was not stored", null);
+    }
+    return micros;
+  }
+
+  /** Reads a page with MGET, loads what is missing, and stores that with pipelined SETs. */
+  private static Map<String, byte[]> fillByHand(
+      RedisTemplate<String, byte[]> template, List<String> keys) {
+    List<byte[]> cached = requireNonNull(template.opsForValue().multiGet(redisKeys(keys)));
+    Map<String, byte[]> loaded =
+        load(
+            IntStream.range(0, keys.size())
+                .filter(i -> cached.get(i) == null)
+                .mapToObj(keys::get)
+                .toList());
+    RedisCallback<Boolean> store =
+        connection -> {
+          loaded.forEach((key, value) ->
+              connection
+                  .stringCommands()
+                  .setEx(
+                      (AnnotatedReader.KEY_PREFIX + key).getBytes(UTF_8),
+                      TTL.toSeconds(),
+                      SERIALIZER.serialize(value)));
+          return true;
+        };
+    template.execute(store, /* exposeConnection= */ false, /* pipeline= */ true);
+    return loaded;
+  }
+
+  private static Map<String, byte[]> load(Collection<String> keys) {
+    if (keys.size() != KEYS.size()) {
+      throw new BenchmarkException("a cold page was not loaded as a whole", null);
+    }
+    Map<String, byte[]> rows = new LinkedHashMap<>();
+    keys.forEach(key -> rows.put(key, new byte[VALUE_BYTES]));
+    return rows;
+  }
+
+  private static List<String> redisKeys(List<String> keys) {
+    return keys.stream().map(key -> AnnotatedReader.KEY_PREFIX + key).toList();
+  }
+
   private static Map<String, byte[]> readWithMget(RedisTemplate<String, byte[]> template) {
-    List<String> names = KEYS.stream().map(key -> AnnotatedReader.KEY_PREFIX + key).toList();
-    List<byte[]> values = requireNonNull(template.opsForValue().multiGet(names));
+    List<byte[]> values = requireNonNull(template.opsForValue().multiGet(redisKeys(KEYS)));
     Map<String, byte[]> page = new LinkedHashMap<>();
     for (int i = 0; i < KEYS.size(); i++) {
       page.put(KEYS.get(i), requireNonNull(values.get(i)));
