@@ -47,7 +47,8 @@ import org.objectweb.asm.tree.TypeInsnNode;
 
 /**
  * Finds the classes, methods and fields that Paddock's jars name and a class path lacks, and fails
- * unless guards.txt lists them. It also fails if one of the fields in private-fields.txt has changed. .ci/linkage runs it.
+ * unless guards.txt lists them. It also fails if one of the fields in private-fields.txt has
+ * changed. .ci/linkage runs it.
  */
 public final class Linkage {
   /** One reference that guards.txt allows to be missing before, or from, a Spring Boot version. */
@@ -113,7 +114,10 @@ public final class Linkage {
     boolean existsIn(ClassLoader classPath) {
       try {
         String found =
-            Class.forName(owner, false, classPath).getDeclaredField(name).getGenericType().getTypeName();
+            Class.forName(owner, false, classPath)
+                .getDeclaredField(name)
+                .getGenericType()
+                .getTypeName();
         return found.replace(" ", "").equals(type);
       } catch (ClassNotFoundException | NoSuchFieldException e) {
         return false;
@@ -131,8 +135,8 @@ public final class Linkage {
   }
 
   /**
-   * Takes guards.txt, private-fields.txt, Paddock's jars, and a class path file for each Spring Boot version, named
-   * after it.
+   * Takes guards.txt, private-fields.txt, Paddock's jars, and a class path file for each Spring
+   * Boot version, named after it.
    */
   public static void main(String[] args) throws IOException {
     List<Guarded> guarded = Guarded.read(Path.of(args[0]));
@@ -312,10 +316,8 @@ public final class Linkage {
                 .filter(each -> each.name.equals(name) && each.desc.equals(descriptor))
                 .map(each -> each.access))
         .filter(access -> isStatic == ((access & ACC_STATIC) != 0))
-        .anyMatch(
-            access ->
-                (access & (ACC_PUBLIC | ACC_PROTECTED)) != 0
-                    || type.name.startsWith("dev/paddock/"));
+        .anyMatch(access ->
+            (access & (ACC_PUBLIC | ACC_PROTECTED)) != 0 || type.name.startsWith("dev/paddock/"));
   }
 
   private Stream<ClassNode> hierarchy(ClassNode type) {

@@ -44,7 +44,8 @@ final class JobRecordFormat {
   }
 
   private JobRecord takeRecord() {
-    Draft draft = new Draft(take("lock"), take("job"), take("schedule"), Instant.parse(take("next")));
+    Draft draft =
+        new Draft(take("lock"), take("job"), take("schedule"), Instant.parse(take("next")));
     draft.outcome = Outcome.valueOf(take("outcome").toUpperCase(Locale.ROOT));
     String problem = fields.remove("problem");
     draft.problem = problem == null ? null : Problem.valueOf(problem.toUpperCase(Locale.ROOT));
@@ -109,7 +110,9 @@ final class JobRecordFormat {
     putTime("owed", record.owed());
     put("witness", record.witness());
     putNumber("report", record.report());
-    put("unfinished", record.unfinished().isEmpty() ? null : String.join("\t", record.unfinished()));
+    put(
+        "unfinished",
+        record.unfinished().isEmpty() ? null : String.join("\t", record.unfinished()));
     Missed gap = record.gap();
     if (gap != null) {
       putTime("gapFirst", gap.first());

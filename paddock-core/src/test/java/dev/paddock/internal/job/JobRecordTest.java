@@ -59,7 +59,8 @@ final class JobRecordTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"next=soon", "owed=", "token=x", "outcome=odd", "problem=odd", "outcome=running"})
+  @ValueSource(
+      strings = {"next=soon", "owed=", "token=x", "outcome=odd", "problem=odd", "outcome=running"})
   void damagedField_makesTheTextNoRecord(String line) {
     assertThat(JobRecord.parse(SMALLEST + "\n" + line)).isEmpty();
   }

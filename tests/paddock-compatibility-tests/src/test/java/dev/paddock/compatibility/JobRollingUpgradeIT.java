@@ -80,7 +80,8 @@ final class JobRollingUpgradeIT {
     Duration startup = Duration.ofSeconds(75);
     Instant tick = Instant.now().plus(startup).truncatedTo(ChronoUnit.SECONDS);
     String cron =
-        DateTimeFormatter.ofPattern("s m H '* * *'", Locale.ROOT).format(tick.atZone(ZoneOffset.UTC));
+        DateTimeFormatter.ofPattern("s m H '* * *'", Locale.ROOT)
+            .format(tick.atZone(ZoneOffset.UTC));
     try (var released = startRelease(cron)) {
       released.operations().hang();
       awaitRecord(startup.plus(TIMEOUT), record -> record.outcome() == Outcome.RUNNING);

@@ -28,7 +28,7 @@ public final class Recorder {
     Files.createDirectory(file.getParent());
     try (RedisServerProcess redis = RedisServerProcess.start();
         Application application = new Application(redis.uri());
- JobApplication jobs = new JobApplication(redis.uri(), "host:1", "0 0 * * * *")) {
+        JobApplication jobs = new JobApplication(redis.uri(), "host:1", "0 0 * * * *")) {
       jobs.run();
       writeValues(application);
       writeSpringValues(application);

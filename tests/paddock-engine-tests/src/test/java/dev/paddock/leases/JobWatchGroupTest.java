@@ -38,7 +38,8 @@ final class JobWatchGroupTest {
 
   JobWatchGroupTest() {
     fleet.env.setWallMillis(Instant.parse("2027-03-01T03:01:00Z").toEpochMilli());
-    logger.setFilter(line -> !(line.getMessage().startsWith("The job") && warnings.add(line.getMessage())));
+    logger.setFilter(
+        line -> !(line.getMessage().startsWith("The job") && warnings.add(line.getMessage())));
   }
 
   @AfterEach

@@ -22,10 +22,10 @@ import org.springframework.util.function.SingletonSupplier;
 /**
  * Tells for which tick the scheduler is calling one job. Thread-safe.
  *
- * <p>The job's tasks have its schedules, and an application may replace them. Paddock cannot find
- * a task that has lost its name to a wrapper, such as a tracing agent's. The job must still run
- * only once for each tick, so its annotations are then resolved again. That is enough for a claim,
- * which can only prevent a run, but not for a report or a catch-up.
+ * <p>The job's tasks have its schedules, and an application may replace them. Paddock cannot find a
+ * task that has lost its name to a wrapper, such as a tracing agent's. The job must still run only
+ * once for each tick, so its annotations are then resolved again. That is enough for a claim, which
+ * can only prevent a run, but not for a report or a catch-up.
  */
 final class DueTicks {
   private final Supplier<List<Schedule>> ofTasks;
@@ -64,17 +64,17 @@ final class DueTicks {
       String job, List<Scheduled> annotations, StringValueResolver placeholders) {
     List<Schedule> schedules = new ArrayList<>();
     try {
-    for (Scheduled annotation : annotations) {
-      String cron = placeholders.resolveStringValue(annotation.cron());
-      String zone = placeholders.resolveStringValue(annotation.zone());
-      if (StringUtils.hasLength(cron) && !cron.equals(Scheduled.CRON_DISABLED)) {
-        ZoneId id =
-            StringUtils.hasText(zone)
-                ? StringUtils.parseTimeZoneString(zone).toZoneId()
-                : ZoneId.systemDefault();
-        schedules.add(new Schedule(CronExpression.parse(cron), id));
+      for (Scheduled annotation : annotations) {
+        String cron = placeholders.resolveStringValue(annotation.cron());
+        String zone = placeholders.resolveStringValue(annotation.zone());
+        if (StringUtils.hasLength(cron) && !cron.equals(Scheduled.CRON_DISABLED)) {
+          ZoneId id =
+              StringUtils.hasText(zone)
+                  ? StringUtils.parseTimeZoneString(zone).toZoneId()
+                  : ZoneId.systemDefault();
+          schedules.add(new Schedule(CronExpression.parse(cron), id));
+        }
       }
-    }
     } catch (RuntimeException e) {
       Logs.of(Leased.class).warn("A late instance may repeat " + job + ": cannot read its cron", e);
     }

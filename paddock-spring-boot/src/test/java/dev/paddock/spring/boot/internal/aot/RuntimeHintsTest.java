@@ -18,13 +18,10 @@ import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.io.IOException;
 import java.lang.reflect.Member;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.commons.pool2.impl.GenericObjectPool;
 import org.junit.jupiter.api.Test;
-import java.util.stream.Stream;
 import org.springframework.aot.hint.FieldHint;
-import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
-import org.springframework.scheduling.config.ScheduledTask;
-import org.springframework.scheduling.support.CronTrigger;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.TypeReference;
@@ -35,6 +32,9 @@ import org.springframework.core.io.Resource;
 import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
 import org.springframework.data.redis.cache.RedisCacheConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnection;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.support.CronTrigger;
 import redis.clients.jedis.Connection;
 import redis.clients.jedis.Pipeline;
 
@@ -100,7 +100,10 @@ final class RuntimeHintsTest {
   @Test
   void nativeImage_canReadTheTasksOfCronJobs() {
     assertThat(
-            Stream.of(ScheduledAnnotationBeanPostProcessor.class, ScheduledTask.class, CronTrigger.class)
+            Stream.of(
+                    ScheduledAnnotationBeanPostProcessor.class,
+                    ScheduledTask.class,
+                    CronTrigger.class)
                 .flatMap(type -> hints.reflection().getTypeHint(type).fields()))
         .extracting(FieldHint::getName)
         .containsExactlyInAnyOrder("registrar", "scheduledTasks", "future", "zoneId");
