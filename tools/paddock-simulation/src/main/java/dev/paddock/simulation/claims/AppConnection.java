@@ -57,6 +57,12 @@ final class AppConnection extends RedisDeleter {
           redis.call('DEL', unpack(KEYS))
           return 'OK'
           """);
+  private static final byte[] PTTL_AND_GET =
+      bytes(
+          """
+          -- APP_PTTL_AND_GET: two plain commands
+          return redis.call('PTTL', KEYS[1]) .. ' ' .. (redis.call('GET', KEYS[1]) or '')
+          """);
   private static final int SCAN_BATCH = 2;
 
   private final ClaimWorld world;
@@ -76,6 +82,23 @@ final class AppConnection extends RedisDeleter {
 
   CompletableFuture<byte @Nullable []> get(String key) {
     return withTimeout(connection.get(bytes(key)));
+  }
+
+  /** A value, or null if there is none, and the reply of {@code PTTL} if that was sent. */
+  @SuppressWarnings("ArrayRecordComponent") // Never compared.
+  record Stored(byte @Nullable [] value, long millisLeft) {}
+
+  /** Reads a key as the application's cache does. */
+  CompletableFuture<Stored> read(String key) {
+    if (world.staleFor.isZero()) {
+      return get(key).thenApply(value -> new Stored(value, -1));
+    }
+    return send(PTTL_AND_GET, bytes(key))
+        .thenApply(reply -> {
+          List<String> words = RedisText.words(reply.getFirst());
+          long millisLeft = Long.parseLong(words.getFirst());
+          return new Stored(millisLeft == -2 ? null : bytes(words.get(1)), millisLeft);
+        });
   }
 
   CompletableFuture<?> set(String sender, String key, String value) {
@@ -184,7 +207,7 @@ final class AppConnection extends RedisDeleter {
     return CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new));
   }
 
-  private CompletableFuture<?> send(byte[] script, byte[] key, byte[]... args) {
+  private CompletableFuture<List<byte[]>> send(byte[] script, byte[] key, byte[]... args) {
     return withTimeout(connection.eval(script, new byte[][] {key}, args));
   }
 

@@ -8,6 +8,7 @@ import static dev.paddock.simulation.claims.AppConnection.BACKGROUND;
 import static dev.paddock.simulation.claims.AppConnection.CALLER;
 import static dev.paddock.simulation.world.RedisText.bytes;
 import static dev.paddock.simulation.world.RedisText.text;
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
@@ -20,6 +21,7 @@ import dev.paddock.internal.adopt.EarlyRefresher;
 import dev.paddock.internal.adopt.Grant;
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.adopt.StaleValue;
 import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.internal.adopt.miss.ActiveLoad;
 import dev.paddock.internal.adopt.miss.AppKey;
@@ -61,7 +63,8 @@ final class ClaimApp {
       String key,
       SharingScope reach,
       ClaimLoop<String> loop,
-      CompletableFuture<Boolean> cancelled) {}
+      CompletableFuture<Boolean> cancelled,
+      StaleRules.Call call) {}
 
   /** A granted load, and the value that it read from the source. */
   private record Load(ActiveLoad open, Value value) {}
@@ -111,15 +114,24 @@ final class ClaimApp {
   private CompletableFuture<Boolean> get(
       String key, long start, Function<Miss, CompletableFuture<Boolean>> onMiss) {
     return redis
-        .get(key)
-        .handle((found, failure) -> {
+        .read(key)
+        .handle((stored, failure) -> {
           if (failure != null) {
+            if (world.healthy) {
+              world.reportViolation(
+                  Invariant.I10, "a read on a healthy store failed with " + failure);
+            }
             return onMiss.apply(missWithoutRedis(key, start));
+          }
+          byte[] found = stored.value();
+          if (found != null && StaleValue.isStale(stored.millisLeft(), world.staleFor)) {
+            protector.onRead(bytes(key), false);
+            return onMiss.apply(newMiss(key, start, SharingScope.FLEET, null, stored));
           }
           protector.onRead(bytes(key), found != null);
           Miss miss =
               found == null
-                  ? newMiss(key, start, SharingScope.FLEET, null)
+                  ? newMiss(key, start, SharingScope.FLEET, null, null)
                   : refreshIfDue(key, start, found);
           return miss == null ? DONE : onMiss.apply(miss);
         })
@@ -131,7 +143,8 @@ final class ClaimApp {
     EarlyRefresher refreshes = protector.earlyRefresher();
     return refreshes == null || !refreshes.isDue(bytes(key), null, random.nextInt(8) == 0)
         ? null
-        : newMiss(key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl));
+        : newMiss(
+            key, start, SharingScope.FLEET, new AppKey.Hit<>(text(found), found, world.ttl), null);
   }
 
   private AppKey.Found<String> checkFound(String key, long start, byte[] found) {
@@ -145,11 +158,16 @@ final class ClaimApp {
         key,
         start,
         random.nextInt(4) == 0 ? SharingScope.CALLER : SharingScope.PROCESS_IN_OUTAGE,
+        null,
         null);
   }
 
   private Miss newMiss(
-      String key, long start, SharingScope reach, AppKey.@Nullable Hit<String> hit) {
+      String key,
+      long start,
+      SharingScope reach,
+      AppKey.@Nullable Hit<String> hit,
+      AppConnection.@Nullable Stored stale) {
     Claimant caller =
         Claimant.of(random.nextInt(8) == 0 ? "another method" : "the method", null)
             .withDbConnection(random.nextInt(3) == 0)
@@ -161,6 +179,18 @@ final class ClaimApp {
     long began = waited == 0 ? start : Math.min(start, history.tickBefore(waited));
     CompletableFuture<Boolean> cancelled =
         random.nextInt(12) == 0 ? pauseUpTo(3) : new CompletableFuture<>();
+    StaleRules.Call call = world.staleRules.beginMiss(key);
+    StaleValue staleValue = null;
+    if (stale != null) {
+      call.onStaleRead(text(requireNonNull(stale.value())), stale.millisLeft());
+      // Spring withholds the bytes from a blocking transaction, and the engine from a reactive one.
+      boolean blockingTransaction = random.nextInt(8) == 0;
+      call.inTransaction =
+          blockingTransaction || claimant.mayWrite() || claimant.holdsDbConnection();
+      staleValue =
+          protector.newStaleValue(
+              blockingTransaction ? null : stale.value(), stale.millisLeft(), world.staleFor);
+    }
     SimulatedKey missed =
         new SimulatedKey(
             random.nextBoolean() ? protector : BlockingCallers.of(protector),
@@ -170,14 +200,24 @@ final class ClaimApp {
             found -> checkFound(key, began, found),
             null,
             null,
-            () -> {});
-    return new Miss(key, reach, new ClaimLoop<>(missed, () -> claimant, null, hit), cancelled);
+            () -> {},
+            staleValue);
+    return new Miss(
+        key, reach, new ClaimLoop<>(missed, () -> claimant, null, hit), cancelled, call);
   }
 
   private CompletableFuture<Boolean> loadOrWait(Miss miss) {
     return checkFailure(
-        miss.loop.getAsync(
-            open -> load(open, miss).thenApply(ended -> "its own value"), miss.cancelled));
+        miss.loop
+            .getAsync(
+                open -> miss.call.trackLoad(load(open, miss)).thenApply(ended -> "its own value"),
+                miss.cancelled)
+            .whenComplete((result, _) -> end(miss, result)));
+  }
+
+  private void end(Miss miss, @Nullable String result) {
+    miss.call.checkResult(pod, cache.configuration(), result);
+    miss.call.end();
   }
 
   /** Reads a key and some others in any order, as {@code CacheAside.getAll} does. */
@@ -206,7 +246,11 @@ final class ClaimApp {
     misses.forEach(miss -> loops.put(miss, miss.loop));
     BulkClaimLoop<Miss, String> claims = new BulkClaimLoop<>(loops, false);
     return checkFailure(
-        DONE.thenCompose(begun -> advance(claims)).whenComplete((_, _) -> claims.close()));
+        DONE.thenCompose(begun -> advance(claims))
+            .whenComplete((_, _) -> {
+              claims.close();
+              misses.forEach(miss -> miss.call.end());
+            }));
   }
 
   private CompletableFuture<Boolean> advance(BulkClaimLoop<Miss, String> claims) {
@@ -214,16 +258,23 @@ final class ClaimApp {
       return DONE;
     }
     Map<Miss, ActiveLoad> loads = claims.advance();
+    checkResults(claims);
     CompletableFuture<?> step =
         loads.isEmpty() ? claims.whenChanged() : loadTogether(loads, claims);
     // The engine's executor still runs a task after the process has closed.
     return step.thenComposeAsync(ended -> advance(claims), protector.executor());
   }
 
+  private void checkResults(BulkClaimLoop<Miss, String> claims) {
+    claims
+        .values()
+        .forEach((miss, result) -> miss.call.checkResult(pod, cache.configuration(), result));
+  }
+
   private CompletableFuture<?> loadTogether(
       Map<Miss, ActiveLoad> loads, BulkClaimLoop<Miss, String> claims) {
     List<CompletableFuture<?>> keys = new ArrayList<>();
-    loads.forEach((miss, open) -> keys.add(load(open, miss)));
+    loads.forEach((miss, open) -> keys.add(miss.call.trackLoad(load(open, miss))));
     CompletableFuture<?> query = CompletableFuture.allOf(keys.toArray(CompletableFuture[]::new));
     return query
         .handle((loaded, thrown) -> {
@@ -231,9 +282,11 @@ final class ClaimApp {
             return ignoreResult(claims.onLoaded(Map.of()));
           }
           Throwable failure = FutureErrors.unwrap(thrown);
-          return claims
-              .onFailed(failure, failure instanceof CancellationException)
-              .thenCompose(recovered -> recovered ? DONE : ignoreResult(query));
+          loads.keySet().forEach(miss -> miss.call.loadFailed = true);
+          CompletableFuture<Boolean> closed =
+              claims.onFailed(failure, failure instanceof CancellationException);
+          checkResults(claims);
+          return closed.thenCompose(recovered -> recovered ? DONE : ignoreResult(query));
         })
         .thenCompose(next -> next);
   }
@@ -277,7 +330,7 @@ final class ClaimApp {
           .thenCompose(
               loaded -> ignoreResult(open.fill(bytes(value.text), world.ttl, DONE, false)));
     }
-    if (refresh && random.nextInt(4) == 0) {
+    if ((refresh || miss.call.foundStaleValue()) && random.nextInt(4) == 0) {
       pod.trace(() -> "deletes " + key + " without Paddock");
       pauseUpTo(world.loadMillis).thenRun(() -> redis.remove(new KeyRange(key, false)));
     }

@@ -273,14 +273,24 @@ final class ClaimHistory {
 
   /**
    * Checks that a load overwrote a put's value only if the load's own method made that put, or if
-   * the load began after that put and is an early refresh or unshared (I22).
+   * the load began after that put and is an early refresh, is unshared or replaces a stale value
+   * (I22).
    */
-  void checkFill(String before, String after) {
+  void checkFill(String before, String after, boolean wasStale) {
     Write put = requireNonNull(values.get(before)).put;
     Value value = requireNonNull(values.get(after));
-    boolean isNewer = (value.fromEarlyRefresh || value.unshared) && !value.overlappedPut;
+    boolean isNewer =
+        (value.fromEarlyRefresh || value.unshared || wasStale) && !value.overlappedPut;
     if (put != null && !value.equals(put.madeByLoad) && !isNewer) {
       world.reportViolation(Invariant.I22, "the fill of " + after + " replaced " + before);
+    }
+  }
+
+  /** Checks that a load with nothing to store deleted no fresh put but its own (I22). */
+  void checkDeleteByFill(String before) {
+    Write put = requireNonNull(values.get(before)).put;
+    if (put != null && put.madeByLoad == null && world.healthy) {
+      world.reportViolation(Invariant.I22, "a load with nothing to store deleted " + before);
     }
   }
 

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,12 +44,20 @@ public final class ClaimWorld extends FleetWorld {
   private static final Set<Kind> HARMLESS_FAULTS =
       Set.of(Kind.FAILING_LOAD, Kind.LONG_LOAD, Kind.RATE, Kind.WALL_STEP);
 
+  private static final String SERVE_STALE_FOR = "Property.serveStaleFor";
+
   final ClaimHistory history = new ClaimHistory(this);
+  final StaleRules staleRules = new StaleRules(this);
 
   /** Whether Redis, the network and the processes work throughout. */
   final boolean healthy;
 
+  /** How long Redis keeps a value, which includes {@link #staleFor}. */
   final Duration ttl;
+
+  /** The cache's {@code serve-stale-for}, or zero. */
+  final Duration staleFor;
+
   final int loadMillis;
   final long maxBackgroundDelayNanos;
 
@@ -70,7 +79,16 @@ public final class ClaimWorld extends FleetWorld {
     healthy =
         plan.steps().stream()
             .allMatch(step -> !step.kind().isFault() || HARMLESS_FAULTS.contains(step.kind()));
-    ttl = random.nextInt(4) == 0 ? choices.millis(20, 1_000) : Duration.ofMinutes(30);
+    Duration plainTtl = random.nextInt(4) == 0 ? choices.millis(20, 1_000) : Duration.ofMinutes(30);
+    if (choices.shouldUseNew(SERVE_STALE_FOR)) {
+      SplittableRandom own = choices.streamOf(SERVE_STALE_FOR);
+      staleFor =
+          own.nextBoolean() ? Duration.ofMillis(own.nextInt(50, 2_000)) : Duration.ofMinutes(30);
+      ttl = staleFor.plusMillis(own.nextInt(20, 400));
+    } else {
+      staleFor = Duration.ZERO;
+      ttl = plainTtl;
+    }
     loadMillis = List.of(3, 30, 300).get(random.nextInt(3));
     maxBackgroundDelayNanos = random.nextBoolean() ? 5_000_000 : 100_000;
     knownPrefix = random.nextInt(4) == 0 ? "" : "c::";
@@ -119,9 +137,10 @@ public final class ClaimWorld extends FleetWorld {
     if (optionBit(12) || optionBit(13)) {
       builder.adaptiveWaiting(true);
     }
-    if (optionBit(14) && optionBit(15)) {
+    boolean refreshesEarly = optionBit(14) && staleFor.isZero();
+    if (refreshesEarly && optionBit(15)) {
       builder.earlyRefreshAt(refreshFraction());
-    } else if (optionBit(14) && optionBit(16)) {
+    } else if (refreshesEarly && optionBit(16)) {
       builder.earlyRefresh(10);
     }
     apps.put(pod.connectionName, new ClaimApp(this, pod, RawValues.build(builder, confirmLoads())));
@@ -146,6 +165,10 @@ public final class ClaimWorld extends FleetWorld {
   /** Returns a random bit that is the same for all processes, so that their options match. */
   private boolean optionBit(int index) {
     return ((optionSeed >> index) & 1) == 1;
+  }
+
+  boolean isStale(@Nullable KeyState value) {
+    return value != null && !staleFor.isZero() && value.ttlMillis() <= staleFor.toMillis();
   }
 
   private ClaimApp app(Pod pod) {
@@ -274,11 +297,16 @@ public final class ClaimWorld extends FleetWorld {
         }
       } else if (name.equals("APP_SET")) {
         history.checkSet(before, after, isInBackground(request));
+      } else if (name.equals("ADOPTED_FILL") && RedisText.arg(request, 1).isEmpty()) {
+        // The reload of a stale value has nothing to store, and deletes that value instead.
+        if (!before.isEmpty() && after.isEmpty() && !isStale(stateBefore)) {
+          history.checkDeleteByFill(before);
+        }
       } else if (name.equals("ADOPTED_FILL")) {
         String value = RedisText.arg(request, 1);
         history.recordFill(value, after.equals(value), app.cache.configuration().maxLoadTime());
         if (!before.isEmpty() && !before.equals(after)) {
-          history.checkFill(before, after);
+          history.checkFill(before, after, isStale(stateBefore));
         }
       } else if (after.isEmpty()
           && (name.equals("ADOPTED_DELETE")

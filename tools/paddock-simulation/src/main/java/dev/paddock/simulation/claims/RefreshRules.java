@@ -38,6 +38,12 @@ final class RefreshRules {
       if (before.ttlMillis() > world.maxRefreshWindowMillis() + 3) {
         world.reportViolation(Invariant.I24, "a refresh began " + before.ttlMillis() + " ms early");
       }
+    } else if (name.equals("GET_OR_ACQUIRE")
+        && before != null
+        && world.isStale(before)
+        && RedisText.arg(request, 6).startsWith("<")
+        && RedisText.words(reply).get(0).equals("GRANTED")) {
+      expiries.put(owner(request), now + before.ttlMillis());
     } else if (name.equals("ADOPTED_REVOKE")) {
       // Stop checking a refresh that evicted its own key, because it may still store its result.
       expiries.remove(owner(request));

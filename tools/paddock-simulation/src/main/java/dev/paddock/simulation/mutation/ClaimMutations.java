@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * Deliberate bugs in adopted caches: in write order, lease revocation, lease takeover, early
- * refresh, and reads after a write.
+ * refresh, stale values, and reads after a write.
  */
 final class ClaimMutations {
   private static final String UNCONFIRMED_WRITES_FILE =
@@ -47,6 +47,30 @@ final class ClaimMutations {
             REDIS + "get_or_acquire.lua",
             " and ttl_left <= max_ttl",
             ""),
+        of(
+            "stale-value-is-a-hit",
+            "a caller that has found a stale value gets it back instead of the lease",
+            REDIS + "get_or_acquire.lua",
+            "identity = is_stale and seen or digest",
+            "identity = digest"),
+        of(
+            "stale-value-in-transaction",
+            "a transaction gets a stale value instead of waiting",
+            ENGINE + "adopt/miss/ClaimLoop.java",
+            "claimant.mayWrite() || (!blocking && claimant.holdsDbConnection())",
+            "false"),
+        of(
+            "stale-value-after-expiry",
+            "a slow load that fails is answered with a value that has expired meanwhile",
+            ENGINE + "adopt/engine/DefaultProtector.java",
+            "if (nanosLeft < 0) {",
+            "if (false) {"),
+        of(
+            "reload-undoes-delete",
+            "the reload of a stale value stores although another client has deleted it",
+            REDIS + "get_or_acquire.lua",
+            " or is_stale or reason",
+            " or reason"),
         of(
             "outage-load-outlives-write",
             "callers share a load without Redis that began before their own process's write",

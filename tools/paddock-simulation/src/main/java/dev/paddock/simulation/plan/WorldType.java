@@ -42,7 +42,7 @@ public enum WorldType {
   /**
    * Applications that read and write four adopted keys themselves, as the Spring module does, under
    * any setting of {@code confirm-loads}. In a quarter of the runs, they load from a lagging
-   * replica and repeat their evictions.
+   * replica and repeat their evictions. Some runs have {@code serve-stale-for}.
    */
   CLAIMS,
   /** Four keys with tags and random options, on a Redis that often evicts. */

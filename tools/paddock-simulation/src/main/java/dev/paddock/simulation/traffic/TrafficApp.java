@@ -342,7 +342,8 @@ final class TrafficApp {
             signal -> readAgain(),
             this,
             call.transaction,
-            this::remove);
+            this::remove,
+            null);
       }
       SharingScope reach =
           hasDeferredPut()
@@ -356,7 +357,8 @@ final class TrafficApp {
           got -> new Found<>(text(got)),
           null,
           call.transaction,
-          this::evictAgain);
+          this::evictAgain,
+          null);
     }
 
     /** Without a sign of its own change, a transaction may evict only at a rollback (I43). */
