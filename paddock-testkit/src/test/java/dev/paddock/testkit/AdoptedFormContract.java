@@ -442,6 +442,52 @@ abstract class AdoptedFormContract {
     assertThat(redis.text("GET", NAME)).isEqualTo(left);
   }
 
+  @ParameterizedTest
+  @CsvSource({"1800, GRANTED", "7200, HIT", "0, HIT"})
+  void staleReload_isGrantedOnlyIfLittleTimeIsLeft(long secondsLeft, Status status) {
+    redis.command("SET", NAME, "old");
+    if (secondsLeft > 0) {
+      redis.command("EXPIRE", NAME, secondsLeft);
+    }
+
+    assertThat(staleReload().reply.status()).isEqualTo(status);
+  }
+
+  @Test
+  void staleReload_makesOthersWait_andEndsEvenIfTheValueIsUnchanged() {
+    redis.command("SET", NAME, "row", "PX", HOUR / 2);
+    Load load = staleReload();
+
+    AcquireReply other = staleReload().reply;
+    assertThat(other.status()).isEqualTo(Status.WAIT);
+    assertThat(other.entry()).isNull();
+
+    StoredEntry entry = entry("row", Duration.ofHours(2), load.reply.epoch(), load.reply.seq());
+    assertThat(harness.await(store.fill(new FillRequest(KEY, load.owner, entry, 1))))
+        .isEqualTo(STORED);
+    assertThat(staleReload().reply.status()).isEqualTo(Status.HIT);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"DEL, nil", "SET, old"})
+  void staleReload_storesNothingAfterAPlainDelete_orAPutOfTheSameBytes(String write, String left) {
+    redis.command("SET", NAME, "old", "PX", HOUR / 2);
+    Load load = staleReload();
+    if (write.equals("DEL")) {
+      redis.command("DEL", NAME);
+    } else {
+      redis.command("SET", NAME, "old", "PX", 2 * HOUR);
+    }
+
+    assertThat(fill(load, "loaded")).isEqualTo(INVALIDATED);
+    assertThat(redis.text("GET", NAME)).isEqualTo(left);
+  }
+
+  /** Asks to replace a value that has at most an hour left. */
+  private Load staleReload() {
+    return acquire(KEY, Mode.REPLACE_BROKEN, RawValues.placeholderWithTtlRange(0, HOUR));
+  }
+
   private Load acquire(long note, long epoch, long seq) {
     String owner = "%032x".formatted(++owners);
     AcquireRequest request =
