@@ -91,6 +91,30 @@ final class MeasuredLeaseTest {
         .isBetween(Duration.ofSeconds(1), Duration.ofMillis(capMillis));
   }
 
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "1000, false", "1000, true"})
+  void key_withAMaxWaitWithinTheFloor_isFreeASecondAfterAHangOrACrash(
+      int maxWaitMillis, boolean crashes) {
+    Node a = fleet.node("a", builder -> builder.maxWait(Duration.ofMillis(maxWaitMillis)));
+    Node b = fleet.node("b", builder -> builder.maxWait(Duration.ofMillis(maxWaitMillis)));
+    load(a, 1, Duration.ofMillis(10));
+    fleet.source.loads = 0;
+    a.watch("hot", a.cache.getAsync("hot", Loader.async(_ -> new CompletableFuture<>())));
+
+    // Renewals end with the crash, or at the default maxLoadTime.
+    fleet.advance(Duration.ofSeconds(crashes ? 20 : 30));
+    if (crashes) {
+      fleet.redis.setInterceptor(
+          request -> request.client().equals("a") ? RequestFate.NOT_SENT : RequestFate.DELIVERED);
+    }
+    fleet.advance(Duration.ofMillis(1_001));
+    Fleet.Answer next = b.get("hot");
+    fleet.advance(Duration.ofMillis(20));
+    fleet.redis.setInterceptor(_ -> RequestFate.DELIVERED);
+
+    assertThat(next.value()).isEqualTo("v1");
+  }
+
   @Test
   void leaseDuration_withRareLoads_stillAdaptsToLoadTimes() {
     Node a = node("a", builder -> builder);
