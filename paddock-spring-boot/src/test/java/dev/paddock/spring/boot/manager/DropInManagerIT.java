@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.paddock.CodecException;
 import dev.paddock.Codecs;
 import dev.paddock.spring.boot.PaddockCacheManager;
 import dev.paddock.spring.boot.ValueCodecs;
@@ -357,14 +358,16 @@ final class DropInManagerIT {
   }
 
   @Test
-  void unserializableValue_isReturnedButNotStored_andItsPutRemovesThePreviousValue(
+  void unserializableValue_isReturnedButNotStored_andItsPutThrowsAndRemovesThePreviousValue(
       CapturedOutput log) {
     withCache(
         runner(),
         cache -> {
           Object value = Thread.currentThread();
           cache.put(1, "old");
-          cache.put(1, value);
+          assertThatThrownBy(() -> cache.put(1, value))
+              .isInstanceOf(CodecException.class)
+              .hasMessageContaining("java.lang.Thread is not a supported value type");
           assertThat(cache.<Object>get(1, () -> value)).isSameAs(value);
           assertThat(cache.retrieve(1, () -> CompletableFuture.completedFuture(value)).join())
               .isSameAs(value);

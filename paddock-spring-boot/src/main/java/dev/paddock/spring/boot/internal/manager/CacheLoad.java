@@ -20,18 +20,18 @@ import org.springframework.cache.support.NullValue;
  * caller may change the original.
  */
 final class CacheLoad {
-  private final MultiTypeCodec codec;
+  private final Function<Object, @Nullable Object> snapshot;
   private final Function<@Nullable Object, @Nullable Duration> timeToLive;
   private final Supplier<@Nullable ChangeCheck> changeCheckFactory;
   private volatile @Nullable Object originalResult;
   private volatile @Nullable Object resultForEngine;
 
   CacheLoad(
-      MultiTypeCodec codec,
+      Function<Object, @Nullable Object> snapshot,
       Function<@Nullable Object, @Nullable Duration> timeToLive,
       Supplier<@Nullable ChangeCheck> changeCheckFactory) {
     this.changeCheckFactory = changeCheckFactory;
-    this.codec = codec;
+    this.snapshot = snapshot;
     this.timeToLive = timeToLive;
   }
 
@@ -59,7 +59,7 @@ final class CacheLoad {
     if (value == null) {
       return null;
     }
-    Object copy = codec.snapshot(value);
+    Object copy = snapshot.apply(value);
     if (copy == null) {
       context.skipCaching();
       copy = this;

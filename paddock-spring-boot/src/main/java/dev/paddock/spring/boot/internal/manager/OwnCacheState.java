@@ -65,7 +65,7 @@ record OwnCacheState(
 
   CacheLoad newLoad(Object key, Object boundKey) {
     return new CacheLoad(
-        codec,
+        codec::snapshot,
         value -> timeToLive(key, value),
         () -> {
           outbox().onRollback(() -> invalidateInBackground(boundKey));

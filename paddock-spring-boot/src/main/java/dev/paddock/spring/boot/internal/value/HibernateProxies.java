@@ -20,8 +20,7 @@ final class HibernateProxies {
       return value;
     }
     if (!(Boolean) invokeHibernateMethod("isInitialized", value)) {
-      throw new UnsupportedValueException(
-          value.getClass(), "is a lazy association that is not loaded");
+      throw new UnsupportedValueException.LazyAssociation(value.getClass());
     }
     return invokeHibernateMethod("unproxy", value);
   }
