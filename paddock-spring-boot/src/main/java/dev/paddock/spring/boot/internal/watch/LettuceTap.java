@@ -17,8 +17,11 @@ import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisChannelWriter;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisConnectionStateListener;
+import io.lettuce.core.StatefulRedisConnectionImpl;
+import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.protocol.CommandExpiryWriter;
 import io.lettuce.core.protocol.CommandWrapper;
+import io.lettuce.core.protocol.DefaultEndpoint;
 import io.lettuce.core.protocol.Endpoint;
 import io.lettuce.core.protocol.ReadOnlyCommands.ReadOnlyPredicate;
 import io.lettuce.core.protocol.RedisCommand;
@@ -26,6 +29,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -70,10 +74,10 @@ record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
     AbstractRedisClient client = ((LettuceConnectionFactory) factory).getRequiredNativeClient();
     ReplyGuards.install(client);
     Collection<?> resources = SpringInternals.lettuceResources(client);
-    if (resources == null || !SpringInternals.hasLettuceWriterField(RedisChannelHandler.class)) {
+    LettuceTap tap = new LettuceTap(listener);
+    if (resources == null || !tap.canWrapConnectionsOf(client)) {
       return false;
     }
-    LettuceTap tap = new LettuceTap(listener);
     client.addListener(tap);
     if (client instanceof RedisClient standalone && routesToReplicas(factory)) {
       tap.wrapPredicateOfFutureConnections(standalone);
@@ -84,6 +88,19 @@ record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
       }
     }
     return true;
+  }
+
+  /**
+   * Tries to wrap a connection that is never opened, because the client may have no other yet. That
+   * fails if the JVM denies writes to final fields.
+   */
+  private boolean canWrapConnectionsOf(AbstractRedisClient client) {
+    var endpoint = new DefaultEndpoint(client.getOptions(), client.getResources());
+    var trial =
+        new StatefulRedisConnectionImpl<>(
+            endpoint, endpoint, ByteArrayCodec.INSTANCE, Duration.ZERO);
+    wrap(trial);
+    return trial.getChannelWriter() instanceof ReportingWriter;
   }
 
   private static boolean routesToReplicas(RedisConnectionFactory factory) {
@@ -143,7 +160,7 @@ record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
         try {
           field.set(new ReportingPredicate(own, this));
         } catch (IllegalAccessException e) {
-          // Wrapping a writer fails for the same reason, and logs a warning.
+          // Not expected, because attach has already set another final field of Lettuce's.
           Logs.of(LettuceTap.class).debug("Cannot watch a routing connection", e);
         }
       }
