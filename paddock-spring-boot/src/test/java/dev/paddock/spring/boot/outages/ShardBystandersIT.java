@@ -9,7 +9,6 @@ import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.spring.boot.fixture.HeldQuery;
@@ -24,7 +23,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -247,7 +245,6 @@ final class ShardBystandersIT {
     }
 
     private void checkAdoptedCache() {
-      boolean blocksThreads = new Cell(feature, client).blocksThreads();
       var _ = silenceShard();
       healthy.forEach(this::assertCallWorks);
 
@@ -257,14 +254,8 @@ final class ShardBystandersIT {
           () -> {
             String lease = keys(shard, "pdk:*:" + id).get(0);
             byte[] granted = (byte[]) command(shard, "DUMP", lease);
-            Callable<Boolean> renewed =
-                () -> !Arrays.equals(granted, (byte[]) command(shard, "DUMP", lease));
-            if (blocksThreads) {
-              // A known limit: the lease runs out, so another instance may load the key too.
-              await().during(FILL_LEASE).atMost(Duration.ofMinutes(1)).until(() -> !renewed.call());
-            } else {
-              eventually(renewed);
-            }
+            // The renewal needs a thread, although the silent shard has all of the shared pool.
+            eventually(() -> !Arrays.equals(granted, (byte[]) command(shard, "DUMP", lease)));
             return "slow";
           };
       assertThat(calls.call().apply(id, longLoad)).isEqualTo("slow");

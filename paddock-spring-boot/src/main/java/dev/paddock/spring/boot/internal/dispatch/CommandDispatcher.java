@@ -192,6 +192,9 @@ public final class CommandDispatcher {
       complete(command, null, e);
       return e instanceof RuntimeException failure ? failure : null;
     }
+    if (onCallerThread) {
+      pools.onReplyToCaller();
+    }
     complete(command, value, null);
     return null;
   }

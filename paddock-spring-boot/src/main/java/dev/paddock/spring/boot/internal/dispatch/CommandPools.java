@@ -49,6 +49,13 @@ public final class CommandPools {
     }
   }
 
+  /** Reads the topology if that is due, because the pools may get no command before an outage. */
+  void onReplyToCaller() {
+    if (shardWorkers != null) {
+      shardWorkers.refreshTopologyIfDue();
+    }
+  }
+
   /** Returns {@link ShardWorkers#silentNanos}, or 0 if no threads are reserved for shards. */
   public long silentNanos(byte[] key) {
     return shardWorkers == null ? 0 : shardWorkers.silentNanos(key);

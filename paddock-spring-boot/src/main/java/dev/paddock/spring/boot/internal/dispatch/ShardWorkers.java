@@ -75,7 +75,7 @@ public final class ShardWorkers {
   }
 
   /**
-   * Runs a blocking command for a key, which has completed {@code reply} when it returns.
+   * Runs a command for a key. It completes {@code reply}, and may block until then.
    *
    * @throws RejectedExecutionException if neither the shared pool nor a reserve can take it
    */
@@ -274,9 +274,7 @@ public final class ShardWorkers {
       } finally {
         unfinishedCommands.decrementAndGet();
       }
-      if (reply.isDone() && !reply.isCompletedExceptionally()) {
-        recordReply(key, inReserve);
-      }
+      var _ = reply.thenRun(() -> recordReply(key, inReserve));
     }
   }
 }

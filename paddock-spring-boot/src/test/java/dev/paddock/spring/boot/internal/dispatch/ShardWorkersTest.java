@@ -247,6 +247,20 @@ final class ShardWorkersTest {
   }
 
   @Test
+  void replyToANonBlockingCommand_endsAShardsSilence() {
+    CompletableFuture<String> reply = new CompletableFuture<>();
+    long before = completedCommands();
+    workers.execute(UPPER, () -> {}, reply);
+    eventually(() -> completedCommands() > before);
+    advance(Duration.ofSeconds(3));
+
+    reply.complete("answered");
+
+    hang(THREADS_FOR_A_SHARD);
+    assertThat(workers.silentNanos(UPPER)).isZero();
+  }
+
+  @Test
   void failedCommands_doNotEndAShardsSilence() {
     hang(1);
     advance(Duration.ofSeconds(3));
