@@ -2,12 +2,13 @@
  * Copyright The Paddock Authors
  * SPDX-License-Identifier: Apache-2.0
  */
-package dev.paddock.spring.boot.internal.context;
+package dev.paddock.jpa;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.transaction.support.TransactionSynchronizationManager.bindResource;
 import static org.springframework.transaction.support.TransactionSynchronizationManager.getResourceMap;
 
+import dev.paddock.spring.boot.internal.context.DatabaseResources;
 import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
 import dev.paddock.spring.boot.internal.sharing.EarlierReads;
 import jakarta.persistence.EntityManager;
@@ -29,6 +30,7 @@ import org.springframework.orm.jpa.EntityManagerProxy;
 import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
+/** Lives in this module, because the Spring module's tests also run without JPA. */
 @Tag("ci")
 final class DatabaseResourcesTest {
   @AfterEach
