@@ -150,6 +150,7 @@ final class SimulationTest {
     "CLAIMS, 2018, ea65e390, a clear is still backing off five seconds after the faults end",
     "CHANGES, 260624264217, a61fde57, clocks drift apart while a snapshot ages",
     "TAGS, 8012, 093bb698, the holder of a lease that a rollback restored ends its epoch",
+    "CRON, 877193069309, cd0bc789, a tick is missed beside a run that has lost its lock",
   })
   void simulation_seedsThatReproduceRareRaces_violateNoInvariant(
       WorldType kind, long seed, String fingerprint, String situation) {
