@@ -40,9 +40,9 @@ public final class EmptyResults {
   }
 
   private static boolean isNullable(MethodParameter result) {
-    return KotlinDetector.isKotlinReflectPresent()
-            && KotlinDetector.isKotlinType(result.getDeclaringClass())
-        ? result.isOptional()
-        : !result.getParameterType().isPrimitive();
+    boolean declaresNullness =
+        KotlinDetector.isKotlinReflectPresent()
+            && KotlinDetector.isKotlinType(result.getDeclaringClass());
+    return declaresNullness ? result.isOptional() : !result.getParameterType().isPrimitive();
   }
 }
