@@ -6,13 +6,9 @@ package dev.paddock.spring.boot.internal.engine;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
-import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.connection.FactoryTraits;
-import io.lettuce.core.LettuceFutures;
-import io.lettuce.core.RedisFuture;
-import io.lettuce.core.api.async.RedisKeyAsyncCommands;
+import dev.paddock.spring.boot.internal.dispatch.LettuceTtls;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -22,7 +18,6 @@ import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisPipelineException;
 import org.springframework.data.redis.connection.RedisStringCommands;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
  * One read of a cache with {@code serve-stale-for}, together with the {@code PTTL} of each key.
@@ -48,7 +43,11 @@ public final class TtlRead {
       RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[]... keys) {
     try {
       if (FactoryTraits.isLettuce(factory)) {
-        return new OnLettuce().send(redis, read, keys);
+        try (LettuceTtls ttls = new LettuceTtls(factory, redis, keys)) {
+          T result = read.apply(redis.stringCommands());
+          millisLeft = ttls.await();
+          return result;
+        }
       }
       return FactoryTraits.mayBeCluster(factory)
           ? sendOneByOne(redis, read, keys)
@@ -62,9 +61,8 @@ public final class TtlRead {
     }
   }
 
-  /** Waits for each reply, which also works on a connection that Spring has bound to the thread. */
-  public <T> @Nullable T sendOneByOne(
-      RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[]... keys) {
+  private <T> @Nullable T sendOneByOne(
+      RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[][] keys) {
     millisLeft =
         Arrays.stream(keys)
             .mapToLong(key -> requireNonNull(redis.keyCommands().pTtl(key)))
@@ -82,30 +80,5 @@ public final class TtlRead {
     millisLeft =
         results.stream().limit(keys.length).mapToLong(ttl -> (Long) requireNonNull(ttl)).toArray();
     return (T) results.getLast();
-  }
-
-  /** Loaded only with Lettuce, where Spring's pipeline would open a connection for each read. */
-  private final class OnLettuce {
-    @SuppressWarnings("unchecked") // Spring's connections use a codec of bytes.
-    <T> @Nullable T send(
-        RedisConnection redis, Function<RedisStringCommands, @Nullable T> read, byte[][] keys) {
-      var commands = (RedisKeyAsyncCommands<byte[], byte[]>) redis.getNativeConnection();
-      List<RedisFuture<Long>> ttls = Arrays.stream(keys).map(commands::pttl).toList();
-      try {
-        T result = read.apply(redis.stringCommands());
-        millisLeft = ttls.stream().mapToLong(this::await).toArray();
-        return result;
-      } finally {
-        // Lettuce would keep an unanswered command, and send it again after it has reconnected.
-        ttls.stream().filter(ttl -> !ttl.isDone()).forEach(ttl -> ttl.cancel(true));
-      }
-    }
-
-    /** Returns immediately, unless the read has gone to another replica. */
-    private long await(RedisFuture<Long> ttl) {
-      var lettuce = (LettuceConnectionFactory) SpringInternals.unwrapProxy(factory);
-      long timeout = lettuce.getClientConfiguration().getCommandTimeout().toNanos();
-      return LettuceFutures.awaitOrCancel(ttl, timeout, NANOSECONDS);
-    }
   }
 }

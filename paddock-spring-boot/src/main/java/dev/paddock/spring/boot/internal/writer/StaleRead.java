@@ -4,8 +4,6 @@
  */
 package dev.paddock.spring.boot.internal.writer;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-import static java.util.Objects.requireNonNull;
 import static org.springframework.transaction.support.TransactionSynchronizationManager.isActualTransactionActive;
 
 import dev.paddock.internal.adopt.StaleValue;
@@ -20,7 +18,6 @@ import org.springframework.data.redis.connection.ReactiveRedisConnection;
 import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.data.redis.connection.ReturnType;
 import org.springframework.data.redis.util.ByteUtils;
 import reactor.core.publisher.Mono;
 
@@ -29,13 +26,6 @@ import reactor.core.publisher.Mono;
  * take a {@link StaleValue} for a hit. Create it on the caller's thread.
  */
 final class StaleRead {
-  private static final byte[] DELETE_IF_STALE =
-      """
-      local left = redis.call('PTTL', KEYS[1])
-      return left >= 0 and left <= tonumber(ARGV[1]) and redis.call('DEL', KEYS[1]) or 0
-      """
-          .getBytes(US_ASCII);
-
   private final WriterKey key;
   private final Duration keptFor;
   private final RedisConnectionFactory factory;
@@ -72,20 +62,6 @@ final class StaleRead {
     StaleValue stale =
         key.cache().protector().newStaleValue(inTransaction ? null : value, millisLeft, keptFor);
     return new Reply(key, null, ReadOutcome.SUCCEEDED, stale);
-  }
-
-  /** Makes way for a put-if-absent. The script keeps two callers from both coming first. */
-  static void deleteIfStale(WriterKey key) {
-    StaleRead read = of(key);
-    if (read == null) {
-      return;
-    }
-    try (RedisConnection redis = read.factory.getConnection()) {
-      if (StaleValue.isStale(requireNonNull(redis.keyCommands().pTtl(key.key())), read.keptFor)) {
-        byte[] millis = Long.toString(read.keptFor.toMillis()).getBytes(US_ASCII);
-        redis.scriptingCommands().eval(DELETE_IF_STALE, ReturnType.INTEGER, 1, key.key(), millis);
-      }
-    }
   }
 
   /** Loaded only for an asynchronous read, which Spring too supports only with Reactor. */
