@@ -343,13 +343,12 @@ final class StaleReadsIT {
     CacheAside<String, String> users = Templates.aside(APP, template);
     Reader reader = new Reader("template", (id, query) -> users.get(id, query::get));
     String id = readers.newStaleKey(reader);
-    String inPage = readers.newStaleKey(reader);
+    List<String> page = List.of(readers.newStaleKey(reader), readers.newStaleKey(reader));
+    Map<String, String> rows = Map.of(page.getFirst(), "new", page.getLast(), "new");
 
     assertThat(TRANSACTION.<String>execute(_ -> users.get(id, () -> "new"))).isEqualTo("new");
-    assertThat(
-            TRANSACTION.<Map<String, String>>execute(
-                _ -> users.getAll(List.of(id, inPage), _ -> Map.of(inPage, "loaded"))))
-        .isEqualTo(Map.of(id, "new", inPage, "loaded"));
+    assertThat(TRANSACTION.<Map<String, String>>execute(_ -> users.getAll(page, _ -> rows)))
+        .isEqualTo(rows);
 
     List<Object> replies =
         template.executePipelined(
