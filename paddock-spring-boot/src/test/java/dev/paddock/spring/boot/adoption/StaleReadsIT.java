@@ -133,15 +133,18 @@ final class StaleReadsIT {
     var transaction = new TransactionTemplate(TRANSACTION.getTransactionManager());
     transaction.setReadOnly(true);
     String id = newStaleBook();
-    HeldQuery query = new HeldQuery(() -> "new");
-    var reload = later(() -> APP.library.find(id, query));
-    query.awaitRuns(1);
+    // A new instance has measured no load, so it does not take the held one for overdue.
+    try (Instance app = start()) {
+      HeldQuery query = new HeldQuery(() -> "new");
+      var reload = later(() -> app.library.find(id, query));
+      query.awaitRuns(1);
 
-    var waiter = later(() -> transaction.execute(_ -> APP.library.find(id, DOWN)));
-    Instance.awaitWaiters(1, APP);
-    query.release();
+      var waiter = later(() -> transaction.execute(_ -> app.library.find(id, DOWN)));
+      Instance.awaitWaiters(1, app);
+      query.release();
 
-    assertThat(List.of(reload.join(), waiter.join())).containsOnly("new");
+      assertThat(List.of(reload.join(), waiter.join())).containsOnly("new");
+    }
   }
 
   @ParameterizedTest
