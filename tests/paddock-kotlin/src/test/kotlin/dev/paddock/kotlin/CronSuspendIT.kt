@@ -46,7 +46,7 @@ class CronSuspendIT {
 
             assertTrue(second.isAfter(first))
             val text = server.console().text("GET", "pdk:lease:{cron-job}:report@cronSuspendIT.Jobs.report")
-            assertEquals("* * * * * * Z", JobRecord.parse(text!!).orElseThrow().schedule())
+            assertEquals("* * * * * * Z", JobRecord.parse(text).orElseThrow().schedule())
         }
     }
 }
