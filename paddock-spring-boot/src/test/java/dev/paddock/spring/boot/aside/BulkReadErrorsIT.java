@@ -33,6 +33,10 @@ final class BulkReadErrorsIT {
   @AutoClose private final RedisServerProcess server = RedisServerProcess.start();
 
   private Instance startLenient(String property) {
+    return startLenient(property, "1m");
+  }
+
+  private Instance startLenient(String property, String timeout) {
     return new Instance(
         server.port(),
         context -> {
@@ -42,6 +46,7 @@ final class BulkReadErrorsIT {
           }
         },
         Instance.ADOPTED,
+        "spring.data.redis.timeout=" + timeout,
         property);
   }
 
@@ -100,6 +105,20 @@ final class BulkReadErrorsIT {
             .isInstanceOf(SerializationException.class);
       }
       assertThat(loader.calls).isEmpty();
+    }
+  }
+
+  @Test
+  void getAll_unprotectedWhileRedisHangs_doesNotWaitForATimeoutForEachKey() {
+    try (Instance app = startLenient("paddock.defaults.protection=observe", "1s")) {
+      // One timeout for each key would outlast the test's limit.
+      List<String> page = keys(0, 200);
+      server.pause();
+      try {
+        assertThat(Kind.CACHE.on(app).getAll(page, new Pages())).isEqualTo(rows(page));
+      } finally {
+        server.resume();
+      }
     }
   }
 
