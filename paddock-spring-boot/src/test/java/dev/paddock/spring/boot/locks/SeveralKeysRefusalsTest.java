@@ -57,6 +57,16 @@ final class SeveralKeysRefusalsTest {
     }
   }
 
+  static class ListInBraces {
+    @Leased(value = "seat", eachKey = "{#ids}", waitTime = "1s")
+    public void book(List<Long> ids) {}
+  }
+
+  static class ArrayBesideAValue {
+    @Leased(value = "seat", eachKey = "{#first, #ids}", waitTime = "1s")
+    public void book(long first, long[] ids) {}
+  }
+
   static class BesideKey {
     @Leased(value = "seat", key = "#show", eachKey = "#ids", waitTime = "1s")
     public void book(long show, List<Long> ids) {}
@@ -129,6 +139,12 @@ final class SeveralKeysRefusalsTest {
       assertThat(values.list(List.of(1L, 2L))).isEqualTo("seat:[[1, 2]]");
       assertThat(values.bytes(new byte[] {1, 2})).isEqualTo("file:[1, 2]");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {ListInBraces.class, ArrayBesideAValue.class})
+  void eachKey_withACollectionInBraces_isRefused(Class<?> bean) {
+    assertRefused(bean, "#ids in braces", "write eachKey = \"#ids\"");
   }
 
   @Test

@@ -28,6 +28,7 @@ import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.core.convert.TypeDescriptor;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.BeanReference;
+import org.springframework.expression.spel.ast.InlineList;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
@@ -61,7 +62,13 @@ public final class LockKeyExpression {
   }
 
   public static LockKeyExpression forEachKey(String source, Method method) {
-    return new LockKeyExpression("eachKey", source, method);
+    LockKeyExpression keys = new LockKeyExpression("eachKey", source, method);
+    if (keys.expression.getAST() instanceof InlineList list) {
+      for (int i = 0; i < list.getChildCount(); i++) {
+        rejectListedCollection(list.getChild(i).toStringAST(), method);
+      }
+    }
+    return keys;
   }
 
   private LockKeyExpression(String attribute, String source, Method method) {
@@ -81,12 +88,27 @@ public final class LockKeyExpression {
     }
   }
 
-  /** Refuses a key that is a parameter with several values. Bytes are one value, such as a hash. */
-  private static void rejectSeveralValues(String source, Method method) {
+  /** Returns whether this names a parameter with several values. Bytes, as of a hash, are one. */
+  private static boolean hasSeveralValues(String source, Method method) {
     Class<?> type = parameterTypes(method).getOrDefault(source, Object.class);
-    if (Collection.class.isAssignableFrom(type)
+    return Collection.class.isAssignableFrom(type)
         || type == Iterable.class
-        || (type.isArray() && type != byte[].class)) {
+        || (type.isArray() && type != byte[].class);
+  }
+
+  private static void rejectListedCollection(String element, Method method) {
+    if (hasSeveralValues(element, method)) {
+      throw new IllegalArgumentException(
+          """
+          eachKey has %1$s in braces, which would take one lock for all its values. Pass all keys \
+          in that parameter, and write eachKey = "%1$s".\
+          """
+              .formatted(element));
+    }
+  }
+
+  private static void rejectSeveralValues(String source, Method method) {
+    if (hasSeveralValues(source, method)) {
       throw new IllegalArgumentException(
           """
           key = "%1$s" has several values, but takes one lock. To lock each of them, write \
