@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -152,6 +153,27 @@ final class UnclearMethodsTest {
             .hasMessageContaining("Board.rebuild()");
       }
     }
+  }
+
+  interface Accounts {
+    @Leased(value = "account", key = "#p0")
+    void deposit(long id);
+  }
+
+  static class RepositoryFactory {
+    /** Makes a proxy as Spring Data does: its target lacks the interface's methods. */
+    @Bean
+    Accounts accounts() {
+      ProxyFactory proxy = new ProxyFactory(new Object());
+      proxy.addInterface(Accounts.class);
+      return (Accounts) proxy.getProxy();
+    }
+  }
+
+  @Test
+  void methodWithInput_thatOnlyAProxyHas_isRefusedAtStartup() {
+    assertThatThrownBy(() -> start(RepositoryFactory.class))
+        .hasMessageContainingAll("Accounts.deposit()", "waitTime");
   }
 
   static class Absent {}
