@@ -18,6 +18,7 @@ import dev.paddock.internal.limit.LoadLimiter;
 import dev.paddock.internal.store.CacheEvents;
 import dev.paddock.internal.store.EngineContext;
 import dev.paddock.internal.store.PendingInvalidations;
+import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -95,5 +96,14 @@ public record CacheContext<K, V>(
   /** Returns whether loaders run on the executor, so that their callers can time out. */
   public boolean loadsOnExecutor() {
     return config.softLoadTimeout() != null || config.hardLoadTimeout() != null;
+  }
+
+  public IllegalArgumentException newOversizedPutException(StoreKey key) {
+    return new IllegalArgumentException(
+        "the value for "
+            + key
+            + wording().reword(" is larger than maxValueBytes = ")
+            + config().maxValueBytes()
+            + ": raise it, or store less");
   }
 }

@@ -150,6 +150,20 @@ final class UnstorablePutsIT {
     });
   }
 
+  @Test
+  void putIfAbsent_ofAnOversizedValue_throwsAndLeavesTheKeyToTheNextCaller() {
+    run(
+        (_, cache) -> {
+          assertThatThrownBy(() -> cache.putIfAbsent("large", "x".repeat(2_000)))
+              .rootCause()
+              .hasMessageContaining("larger than paddock.caches.drafts.max-value-size");
+
+          assertThat(cache.putIfAbsent("large", "small")).isNull();
+          assertThat(cache.get("large", String.class)).isEqualTo("small");
+        },
+        "paddock.defaults.max-value-size=1KB");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void cacheableMethod_stillReturnsItsResult(boolean transactionAware) {
