@@ -7,10 +7,13 @@ package dev.paddock.spring.boot.locks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.paddock.LeaseLock;
+import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.CurrentLease;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.Leased.WhenHeld;
 import dev.paddock.spring.boot.fixture.LeasedApplication;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.data.util.Streamable;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Mono;
 
@@ -54,6 +58,13 @@ final class SeveralKeysRefusalsTest {
     @Leased(value = "file", key = "#hash", waitTime = "1s")
     public String bytes(byte[] hash) {
       return CurrentLease.get().orElseThrow().name();
+    }
+  }
+
+  static class IterableKeys {
+    @Leased(value = "seat", eachKey = "#ids", waitTime = "1s")
+    public void book(Iterable<?> ids, Runnable work) {
+      work.run();
     }
   }
 
@@ -129,6 +140,21 @@ final class SeveralKeysRefusalsTest {
   @ValueSource(classes = {ListKey.class, SetKey.class, IterableKey.class, ArrayKey.class})
   void keyWithSeveralValues_isRefused_withBothCures(Class<?> bean) {
     assertRefused(bean, "write eachKey = \"#ids\"", "write key = \"{#ids}\"");
+  }
+
+  @Test
+  void eachKey_ofAnIterable_locksItsElements_butAPathIsOneValue() {
+    try (var application = new LeasedApplication(IterableKeys.class)) {
+      IterableKeys seats = application.getBean(IterableKeys.class);
+      LeaseLock lock = application.getBean(LeaseLock.class);
+
+      seats.book(
+          Streamable.of(1, 2),
+          () -> assertThat(lock.tryAcquire("seat:2", LeaseOptions.defaults())).isEmpty());
+
+      assertThatThrownBy(() -> seats.book(Path.of("a", "b"), () -> {}))
+          .hasMessageContaining("For one lock, use key");
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.paddock.spring.boot.Leased;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -206,7 +207,8 @@ public final class LockKeyExpression {
   public Set<String> evaluateEach(Object target, @Nullable Object[] arguments) {
     Object value = valueOf(target, arguments);
     Object several = value.getClass().isArray() ? CollectionUtils.arrayToList(value) : value;
-    if (!(several instanceof Collection<?> elements)) {
+    // A path is one value, although it iterates over its names.
+    if (!(several instanceof Iterable<?> elements) || several instanceof Path) {
       throw newBadValueException(
           "must give a collection or an array, but gave a "
               + value.getClass().getName()
