@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -158,6 +159,16 @@ final class StaleReadsIT {
             TransactionalOperator.create(new ReactiveTransactions(), terms).transactional(book)
                 ::block)
         .hasMessage("the database is down");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PLAIN", "SYNC"})
+  void unreadableOldValue_doesNotHideTheMethodsException(Shape shape) {
+    Reader reader = reader(APP, shape);
+    String id = readers.newStaleKey(reader);
+    REDIS.console().command("SET", "books::" + id, "another format", "KEEPTTL");
+
+    assertThatThrownBy(() -> reader.read(id, DOWN)).hasMessage("the database is down");
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hibernate.collection.spi.PersistentBag;
@@ -26,9 +27,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.core.NestedExceptionUtils;
+import reactor.core.publisher.Mono;
 
 /** Tests that a put of a value that Paddock's own manager cannot store does not report success. */
 @Tag("ci")
@@ -47,6 +50,8 @@ final class UnstorablePutsIT {
   record Author(List<String> books) {}
 
   static class Drafts {
+    private final AtomicInteger titleLoads = new AtomicInteger();
+
     @Cacheable("drafts")
     public Draft find(int id) {
       return new Draft("hush");
@@ -62,9 +67,38 @@ final class UnstorablePutsIT {
       return value;
     }
 
-    @CachePut(cacheNames = "drafts", key = "#p0")
+    @CachePut(
+        cacheNames = {"drafts", "copies"},
+        key = "#p0")
+    @CacheEvict(cacheNames = "titles", key = "#p0")
     public CompletableFuture<Draft> saveLater(int id, Draft draft) {
       return completedFuture(draft);
+    }
+
+    @CachePut(
+        cacheNames = {"drafts", "copies"},
+        key = "#p0")
+    @CacheEvict(cacheNames = "titles", key = "#p0")
+    public Mono<Draft> saveReactively(int id, Draft draft) {
+      return Mono.just(draft);
+    }
+
+    @CachePut(
+        cacheNames = {"drafts", "copies"},
+        key = "#p0")
+    @CacheEvict(cacheNames = "titles", key = "#p0")
+    public Draft saveEverywhere(int id, Draft draft) {
+      return draft;
+    }
+
+    @Cacheable("titles")
+    public String title(int id) {
+      return "title " + titleLoads.incrementAndGet();
+    }
+
+    @Cacheable(cacheNames = "copies", unless = "true")
+    public Draft copy(int id) {
+      return null;
     }
   }
 
@@ -121,6 +155,26 @@ final class UnstorablePutsIT {
           }
         },
         "paddock.defaults.transaction-aware=" + transactionAware);
+  }
+
+  @Test
+  void refusedCachePut_leavesNoOldValueInTheMethodsOtherCaches() {
+    run((drafts, _) -> {
+      for (ThrowingCallable save :
+          List.<ThrowingCallable>of(
+              () -> drafts.saveEverywhere(1, unstorable),
+              () -> drafts.saveLater(1, unstorable).join(),
+              () -> drafts.saveReactively(1, unstorable).block())) {
+        drafts.saveEverywhere(1, storable);
+        String oldTitle = drafts.title(1);
+        assertThat(drafts.copy(1)).isNotNull();
+
+        assertNamesTheField(save);
+
+        assertThat(drafts.title(1)).isNotEqualTo(oldTitle);
+        assertThat(drafts.copy(1)).isNull();
+      }
+    });
   }
 
   @Test
