@@ -46,6 +46,7 @@ final class RefusedPut {
   }
 
   /** Returns the call's result, or makes it fail if a put was refused by the time it is ready. */
+  @SuppressWarnings("FutureReturnValueIgnored") // The future is the call's result.
   @Nullable Object throwAfter(@Nullable Object result) {
     if (result instanceof CompletableFuture<?> future) {
       return future.whenComplete((_, _) -> throwIfHeld());
