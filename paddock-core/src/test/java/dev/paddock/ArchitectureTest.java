@@ -457,6 +457,7 @@ final class ArchitectureTest {
   private static final Pattern THREAD_CREATION =
       Pattern.compile(
           "new Thread\\(|Thread::new|extends Thread\\b|new (Timer|ForkJoinPool)\\("
+              + "|Thread\\.(ofPlatform|ofVirtual|startVirtualThread)\\("
               + "|(Executors\\.new\\w+|new \\w*ThreadPoolExecutor)\\((?![^;]*(DaemonThreads|newThread))");
 
   private static String codeOf(String source) {
@@ -493,6 +494,7 @@ final class ArchitectureTest {
     assertThat(
             List.of(
                 "new Thread(task).start();",
+                "Thread.ofPlatform().start(task);",
                 "class Worker extends Thread {}",
                 "Executors.newCachedThreadPool(); DaemonThreads.named(name);",
                 "new ScheduledThreadPoolExecutor(1);"))

@@ -68,6 +68,8 @@ final class NamedPropertiesTest {
     known.add("management.health.paddock.enabled");
     // The metadata has only the map, whose keys are the prefixes of meters.
     known.add("management.metrics.distribution.percentiles-histogram.paddock");
+    // Spring Boot's module for JPA has this property, and is not on this class path.
+    known.add("spring.jpa.open-in-view");
     addEntry("paddock.caches", NamedCacheSettings.class);
     addEntry("paddock.load-limits", LoadLimitSettings.class);
   }
