@@ -51,7 +51,11 @@ final class OutboxFailoverIT {
   }
 
   private static Paddock connect(String uri) {
-    return Paddock.newBuilder().store(uri).commandTimeout(Duration.ofSeconds(20)).build();
+    return Paddock.newBuilder()
+        .store(uri)
+        .connectTimeout(Duration.ofMinutes(1))
+        .commandTimeout(Duration.ofSeconds(20))
+        .build();
   }
 
   private Outbox.Builder builder(Paddock paddock) {

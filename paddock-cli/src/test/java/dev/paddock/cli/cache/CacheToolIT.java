@@ -65,10 +65,15 @@ final class CacheToolIT {
     return cache(args);
   }
 
+  /** Allows for a busy machine, where a JVM's first connection can take many seconds. */
+  private static Paddock connect(String uri) {
+    return Paddock.newBuilder().store(uri).connectTimeout(Duration.ofMinutes(1)).build();
+  }
+
   @Test
   void show_printsWhetherAKeyIsMissingFreshStaleOrUnreadable() {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
       Ran none = show(server, "42");
       assertThat(none.out()).contains("shop:posts:42: nothing is stored", "no load in progress");
@@ -113,7 +118,7 @@ final class CacheToolIT {
   @Test
   void show_loadInProgress_printsTheLeaseOwner() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
       CountDownLatch loading = new CountDownLatch(1);
       CountDownLatch go = new CountDownLatch(1);
@@ -145,7 +150,7 @@ final class CacheToolIT {
   @Test
   void invalidateCommand_byKeyTagOrAll_makesARunningApplicationMissThoseEntries() {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
       String[] at = {"--prefix=shop:", "--redis=" + server.uri()};
 
@@ -192,7 +197,7 @@ final class CacheToolIT {
   @Test
   void invalidateAll_cacheWithoutTags_warnsAndNeedsTheDeleteOption() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       Cache<String, String> plain =
           paddock.<String, String>cache("posts[2]", Codecs.string()).keyPrefix("shop:").build();
       String[] at = {"--prefix=shop:", "--redis=" + server.uri()};
@@ -265,7 +270,7 @@ final class CacheToolIT {
   void deleteAll_markThatExpiresDuringTheScan_isNoLoad() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
         CloudRedisProxy proxy = new CloudRedisProxy(server.port());
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       paddock.<String, String>cache("posts", Codecs.string()).build().put("1", "old");
       String mark =
           new String(StoredForm.fillLeaseKey(StoreKey.of("posts:2".getBytes(UTF_8))), UTF_8);
@@ -288,7 +293,7 @@ final class CacheToolIT {
   @Test
   void watch_printsLoadsPutsAndKeyAndTagInvalidations() throws Exception {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       Cache<String, String> posts = posts(paddock);
       AtomicReference<Ran> ran = new AtomicReference<>();
       Thread watching =
@@ -334,7 +339,7 @@ final class CacheToolIT {
   @Test
   void showAndDeleteAll_onARedisCluster_findKeysOnEveryMaster() {
     try (RedisClusterProcess cluster = RedisClusterProcess.start();
-        Paddock paddock = Paddock.connect(cluster.uri())) {
+        Paddock paddock = connect(cluster.uri())) {
       Cache<String, String> posts = posts(paddock);
       for (String key : new String[] {"1", "2", "3", "4"}) {
         posts.put(key, "value");
@@ -366,7 +371,7 @@ final class CacheToolIT {
   @Test
   void deleteAll_keyPrefixMistakenForACacheName_isRejectedListingTheKeys() {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       String at = "--redis=" + server.uri();
       Cache<String, String> posts = posts(paddock);
       posts.put("1", "one");
@@ -402,7 +407,7 @@ final class CacheToolIT {
   @Test
   void invalidate_withThePrefixForgotten_findsNothing() {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       String at = "--redis=" + server.uri();
       posts(paddock).put("1", "one");
       Ran ran = cache("invalidate", "posts", "1", "--json", at);
@@ -414,7 +419,7 @@ final class CacheToolIT {
   @Test
   void show_valueOfAClearedCacheWithoutTags_warnsThatItMayStillBeServed() {
     try (RedisServerProcess server = RedisServerProcess.start();
-        Paddock paddock = Paddock.connect(server.uri())) {
+        Paddock paddock = connect(server.uri())) {
       String at = "--redis=" + server.uri();
       posts(paddock).put("1", "one");
       assertThat(cache("invalidate", "posts", "--prefix=shop:", "--all", "--yes", at).exitCode())
