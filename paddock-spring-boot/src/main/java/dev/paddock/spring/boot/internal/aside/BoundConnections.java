@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.aside;
 
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.data.redis.core.RedisTemplate;
 import org.springframework.transaction.support.ResourceHolderSupport;
@@ -20,7 +20,7 @@ final class BoundConnections {
 
   /** Returns whether the connection belongs to a read-write Spring transaction. */
   static boolean isTransactionManaged(@Nullable Object holder) {
-    return CacheTransaction.isReadWrite()
+    return CurrentTransaction.isReadWrite()
         && holder instanceof ResourceHolderSupport support
         && support.isSynchronizedWithTransaction();
   }

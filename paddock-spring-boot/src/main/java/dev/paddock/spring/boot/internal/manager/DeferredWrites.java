@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import java.util.function.Consumer;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The writes to an {@link OwnCache} that wait for the commit of this thread's transaction. */
 record DeferredWrites(OwnCacheState state) {
   boolean defersWrites() {
-    return state.transactionAware() && CacheTransaction.isActive();
+    return state.transactionAware() && CurrentTransaction.isActive();
   }
 
   /** Runs a write after the commit, in place of earlier ones. A null key means a clear. */
@@ -43,7 +44,7 @@ record DeferredWrites(OwnCacheState state) {
   void markChangedInTransaction(@Nullable Object key) {
     if (!state.transactionAware()
         && !OutboxRecorder.NONE.equals(state.outbox())
-        && CacheTransaction.isActive()) {
+        && CurrentTransaction.isActive()) {
       afterCommit(
           key == null ? null : state.formattedKey(state.bindPrefix(key)), () -> {}, _ -> {});
     }

@@ -9,9 +9,9 @@ import dev.paddock.LoadFailedException;
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.internal.adopt.Claimant;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.context.FatalErrors;
 import dev.paddock.spring.boot.internal.load.UnsharedEntry;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -42,7 +42,7 @@ record OwnCacheAsyncLoads(
     }
     state.transactionPolicy().warnNotStored();
     return valueLoader ->
-        CacheTransaction.isActive()
+        CurrentTransaction.isActive()
             ? UnsharedEntry.callWithinLoadLimit(cache, () -> startLoader(valueLoader))
             : UnsharedEntry.startWithinLoadLimit(cache, () -> startLoader(valueLoader));
   }

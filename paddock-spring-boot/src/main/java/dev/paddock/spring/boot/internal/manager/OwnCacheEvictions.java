@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.manager;
 
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
@@ -46,7 +46,7 @@ record OwnCacheEvictions(
     boolean present = reads.getUnlessStale(state.bindPrefix(key)) != null;
     if (deferred.defersWrites()) {
       evictAfterCommit(key);
-    } else if (!CacheTransaction.isReadWrite()) {
+    } else if (!CurrentTransaction.isReadWrite()) {
       new OwnKeyRevoker(cache, state.bindPrefix(key)).revokeWhenMethodEnds();
     }
     cache.invalidate(state.bindPrefix(key));

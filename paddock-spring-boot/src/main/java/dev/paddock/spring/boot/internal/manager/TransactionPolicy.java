@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.manager;
 
 import dev.paddock.CacheConfiguration;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.context.DatabaseResources;
 import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
@@ -79,7 +80,7 @@ final class TransactionPolicy {
    */
   boolean mayStoreAfterOutboxCheck(CacheConfiguration<?, ?> configuration) {
     CacheTransaction changes = CacheTransaction.current();
-    return CacheTransaction.isActive()
+    return CurrentTransaction.isActive()
         && TransactionSynchronizationManager.isCurrentTransactionReadOnly()
         && (changes == null || !changes.hasChangedAnything())
         && !OwnCacheEntry.loadsOnOtherThread(configuration);

@@ -9,13 +9,13 @@ import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.ReturnKind;
 import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
 import dev.paddock.spring.boot.internal.adoption.CacheGraph;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.intercept.CachedCall;
 import dev.paddock.spring.boot.internal.intercept.CachedCallHooks;
 import dev.paddock.spring.boot.internal.intercept.ProtectingCacheInterceptor.Operation;
 import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
 import dev.paddock.spring.boot.internal.manager.OwnCache;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.transaction.WriteIntent;
 import java.lang.reflect.Method;
@@ -105,7 +105,7 @@ final class OutboxCall {
       return returned;
     } finally {
       CURRENT.set(frame.enclosingCall);
-      if (!CacheTransaction.isActive()) {
+      if (!CurrentTransaction.isActive()) {
         ExpectedEvictions.clear();
       } else if (frame.evictsOrPuts()) {
         OutboxRows.markCachesChanged();

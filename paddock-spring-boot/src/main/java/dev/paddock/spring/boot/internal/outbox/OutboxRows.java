@@ -8,9 +8,9 @@ import static java.util.Objects.requireNonNull;
 
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxTransaction;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.context.DatabaseResources;
 import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.OutboxDeliveries;
 import dev.paddock.spring.boot.internal.transaction.OutboxRecorder;
 import java.sql.Connection;
@@ -88,7 +88,7 @@ final class OutboxRows extends UniqueSynchronization {
 
   /** Returns the rows of this thread's transaction, even if it is read-only or has committed. */
   static @Nullable OutboxRows active() {
-    return CacheTransaction.isActive() ? (OutboxRows) new OutboxRows().getOrRegister() : null;
+    return CurrentTransaction.isActive() ? (OutboxRows) new OutboxRows().getOrRegister() : null;
   }
 
   static @Nullable OutboxRows currentIfDelivering() {

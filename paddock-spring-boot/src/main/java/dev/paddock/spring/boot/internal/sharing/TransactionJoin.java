@@ -9,7 +9,7 @@ import static org.springframework.beans.factory.annotation.BeanFactoryAnnotation
 
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import java.lang.reflect.Method;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -44,7 +44,7 @@ public final class TransactionJoin {
 
   /** Returns whether the method joins a read-write transaction of this thread. */
   public boolean joinsThreadsTransaction() {
-    return CacheTransaction.isReadWrite()
+    return CurrentTransaction.isReadWrite()
         && declaration.get().managerHasTransaction().getAsBoolean()
         && !isInTestTransaction();
   }

@@ -11,6 +11,7 @@ import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.internal.adopt.WriteSequencer.Pending;
 import dev.paddock.spring.boot.internal.ThreadUtils;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -54,7 +55,7 @@ public final class CommitEvictions {
   /** Works like {@link CommitRevocations#revokeAgainLater}, but a commit deletes the value too. */
   public static void evictAgainLater(Evictor evictor, KeyRange key) {
     CommitRevocations.revokeAgainLater(evictor, key);
-    if (!CacheTransaction.isReadWrite()) {
+    if (!CurrentTransaction.isReadWrite()) {
       return;
     }
     CacheTransaction transaction = CacheTransaction.getOrRegister();

@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.transaction;
 
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.adopt.OwnEvictions;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -36,7 +37,7 @@ public final class ThreadEvictions {
   private ThreadEvictions() {}
 
   public static void add(KeyRange range) {
-    if (CacheTransaction.isReadWrite()) {
+    if (CurrentTransaction.isReadWrite()) {
       CacheTransaction transaction = CacheTransaction.getOrRegister();
       transaction.onEnd(new Forget(transaction.id));
       EVICTIONS.addInTransaction(range, transaction.id);

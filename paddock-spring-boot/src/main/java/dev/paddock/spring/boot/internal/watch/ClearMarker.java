@@ -5,6 +5,7 @@
 package dev.paddock.spring.boot.internal.watch;
 
 import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.engine.AdoptedStore;
 import dev.paddock.spring.boot.internal.engine.KeyDeleter;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
@@ -41,7 +42,7 @@ final class ClearMarker {
   /** Sends a mark now, and again when the caller's read-write transaction ends. */
   void send(KeyRange mark) {
     sendUnlessFresh(mark);
-    if (CacheTransaction.isReadWrite()) {
+    if (CurrentTransaction.isReadWrite()) {
       CacheTransaction.getOrRegister().onEnd(new Repeat(this, mark));
     }
   }

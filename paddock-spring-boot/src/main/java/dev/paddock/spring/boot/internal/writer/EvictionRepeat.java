@@ -6,6 +6,7 @@ package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.spring.boot.internal.SpringInternals;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import dev.paddock.spring.boot.internal.transaction.CommitRevocations;
@@ -22,7 +23,7 @@ record EvictionRepeat(AdoptedWrites writes, KeyRange range) implements Runnable 
       // On another thread, a custom writer or factory could reach another tenant's key. And
       // Paddock's own scan would delete the keys that a custom strategy spares.
       writes.writer().warnOfUnrepeatedEviction(writes.cache().name());
-    } else if (CacheTransaction.isReadWrite()) {
+    } else if (CurrentTransaction.isReadWrite()) {
       // Repeat after a rollback too, because the change may have been made outside the transaction.
       CacheTransaction.getOrRegister().onEnd(this);
     } else if (CommitRevocations.isBeforeInvocation()) {

@@ -6,12 +6,12 @@ package dev.paddock.spring.boot.internal.writer;
 
 import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.loader.LoadDepth;
+import dev.paddock.spring.boot.internal.context.CurrentTransaction;
 import dev.paddock.spring.boot.internal.engine.AdoptedCache;
 import dev.paddock.spring.boot.internal.load.Caller;
 import dev.paddock.spring.boot.internal.lock.LeaseStack;
 import dev.paddock.spring.boot.internal.near.NearCopies;
 import dev.paddock.spring.boot.internal.near.NearEntry;
-import dev.paddock.spring.boot.internal.transaction.CacheTransaction;
 import org.jspecify.annotations.Nullable;
 
 /** One read's use of the near cache: a lookup before the read is sent, and the read's reply. */
@@ -49,7 +49,7 @@ record NearRead(
   private static boolean couldSaveOutdatedValue() {
     return LoadDepth.get() > 0
         || Caller.InterceptedCall.RUNNING.get() != null
-        || CacheTransaction.isReadWrite()
+        || CurrentTransaction.isReadWrite()
         || LeaseStack.isAnyLeaseHeld();
   }
 
