@@ -14,7 +14,7 @@ module dev.paddock.core {
       dev.paddock.spring.boot,
       dev.paddock.testkit,
       dev.paddock.zookeeper;
-  exports dev.paddock.internal.aside to
+  exports dev.paddock.internal.cache.aside to
       dev.paddock.spring.boot;
   exports dev.paddock.internal.async to
       dev.paddock.etcd,
@@ -24,24 +24,25 @@ module dev.paddock.core {
       dev.paddock.redis.lettuce,
       dev.paddock.spring.boot,
       dev.paddock.zookeeper;
-  exports dev.paddock.internal.adopt to
+  exports dev.paddock.internal.cache.adopt to
       dev.paddock.micrometer,
       dev.paddock.redis,
       dev.paddock.spring.boot,
       dev.paddock.testkit;
-  exports dev.paddock.internal.adopt.miss to
+  exports dev.paddock.internal.cache.adopt.miss to
       dev.paddock.spring.boot;
-  exports dev.paddock.internal.job to
+  exports dev.paddock.internal.lock.job to
       dev.paddock.spring.boot;
-  exports dev.paddock.internal.lease to
+  exports dev.paddock.internal.lock to
+      dev.paddock.redis,
       dev.paddock.spring.boot;
-  exports dev.paddock.internal.loader to
+  exports dev.paddock.internal.cache.loader to
       dev.paddock.micrometer,
       dev.paddock.spring.boot;
-  exports dev.paddock.internal.outbox to
+  exports dev.paddock.internal.cache.outbox to
       dev.paddock.jdbc,
       dev.paddock.spring.boot;
-  exports dev.paddock.internal.protocol to
+  exports dev.paddock.internal.cache.protocol to
       dev.paddock.jdbc,
       dev.paddock.redis,
       dev.paddock.redis.jedis,

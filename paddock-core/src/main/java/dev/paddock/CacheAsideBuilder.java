@@ -8,8 +8,8 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.paddock.internal.OptionWording;
-import dev.paddock.internal.adopt.RawValues;
 import dev.paddock.internal.cache.StoreCacheAside;
+import dev.paddock.internal.cache.adopt.RawValues;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

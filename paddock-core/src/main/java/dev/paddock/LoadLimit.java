@@ -6,7 +6,7 @@ package dev.paddock;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.load.call.LoadStack;
+import dev.paddock.internal.cache.load.call.LoadStack;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 

@@ -31,7 +31,7 @@ import com.tngtech.archunit.lang.EvaluationResult;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import dev.paddock.badexamples.GoodExample;
 import dev.paddock.internal.SystemEnvironment;
-import dev.paddock.internal.load.CacheContext;
+import dev.paddock.internal.cache.load.CacheContext;
 import dev.paddock.spi.StoreFactory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
@@ -304,29 +304,29 @@ final class ArchitectureTest {
         .layer("cache")
         .definedBy(base + ".cache")
         .layer("adopt")
-        .definedBy(base + ".adopt.engine")
+        .definedBy(base + ".cache.adopt.engine")
         .layer("aside")
-        .definedBy(base + ".aside")
+        .definedBy(base + ".cache.aside")
         .layer("miss")
-        .definedBy(base + ".adopt.miss")
+        .definedBy(base + ".cache.adopt.miss")
         .layer("load")
-        .definedBy(base + ".load..")
+        .definedBy(base + ".cache.load..")
         .layer("limit")
-        .definedBy(base + ".limit")
+        .definedBy(base + ".cache.limit")
         .layer("entry")
-        .definedBy(base + ".entry")
+        .definedBy(base + ".cache.entry")
         .layer("store")
-        .definedBy(base + ".store")
+        .definedBy(base + ".cache.store")
         .layer("lease")
-        .definedBy(base + ".lease", base + ".job")
+        .definedBy(base + ".lock..")
         .layer("base")
         .definedBy(
             base,
             base + ".async",
-            base + ".adopt",
-            base + ".loader",
-            base + ".outbox",
-            base + ".protocol")
+            base + ".cache.adopt",
+            base + ".cache.loader",
+            base + ".cache.outbox",
+            base + ".cache.protocol")
         .whereLayer("cache")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("lease")
@@ -351,7 +351,7 @@ final class ArchitectureTest {
 
   @Test
   void loadPackages_useOnlyTheLayersBelowThem() {
-    String load = "dev.paddock.internal.load";
+    String load = "dev.paddock.internal.cache.load";
     layeredArchitecture()
         .consideringOnlyDependenciesInLayers()
         .layer("flights")
@@ -384,7 +384,7 @@ final class ArchitectureTest {
   void classesScannedByArchUnit_includeProductionClassesButNotTests() {
     assertThat(MAIN.contain(CacheBuilder.class)).isTrue();
     assertThat(MAIN.contain(SystemEnvironment.class)).isTrue();
-    assertThat(MAIN.contain(dev.paddock.internal.protocol.FillStore.class)).isTrue();
+    assertThat(MAIN.contain(dev.paddock.internal.cache.protocol.FillStore.class)).isTrue();
     assertThat(MAIN.contain(ArchitectureTest.class)).isFalse();
   }
 

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spi;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 
 /**
  * Opens the Redis of one {@link dev.paddock.Paddock}. Get a factory from a client module, as with

@@ -4,7 +4,7 @@
  */
 package dev.paddock.jdbc;
 
-import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidation;
 import dev.paddock.spi.StoreKey;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.jdbc;
 
-import dev.paddock.internal.protocol.Generation;
+import dev.paddock.internal.cache.protocol.Generation;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -8,8 +8,8 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidator;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidator;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

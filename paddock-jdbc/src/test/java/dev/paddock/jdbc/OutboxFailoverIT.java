@@ -10,9 +10,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Cache;
 import dev.paddock.Paddock;
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidator;
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidator;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.Connection;

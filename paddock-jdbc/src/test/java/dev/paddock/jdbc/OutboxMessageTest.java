@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidation;
 import dev.paddock.spi.StoreKey;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

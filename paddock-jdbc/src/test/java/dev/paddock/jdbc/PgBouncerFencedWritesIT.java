@@ -6,7 +6,7 @@ package dev.paddock.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;

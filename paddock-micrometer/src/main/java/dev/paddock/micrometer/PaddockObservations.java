@@ -13,7 +13,7 @@ import dev.paddock.BulkLoader;
 import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.LoadContext;
 import dev.paddock.Loader;
-import dev.paddock.internal.loader.WaitObserver;
+import dev.paddock.internal.cache.loader.WaitObserver;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Locale;

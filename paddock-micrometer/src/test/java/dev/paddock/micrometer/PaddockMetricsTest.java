@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.CacheEvent;
 import dev.paddock.Codecs;
 import dev.paddock.LeaseEvent;
-import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.cache.adopt.RawValues;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.RequestFate;
 import io.micrometer.core.instrument.Gauge;

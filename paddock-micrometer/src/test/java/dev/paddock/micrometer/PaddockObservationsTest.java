@@ -17,7 +17,7 @@ import dev.paddock.CacheEvent.WaitEnd;
 import dev.paddock.Codecs;
 import dev.paddock.LoadFailedException;
 import dev.paddock.Loader;
-import dev.paddock.internal.loader.WaitObserver;
+import dev.paddock.internal.cache.loader.WaitObserver;
 import dev.paddock.testkit.InMemoryPaddock;
 import io.micrometer.common.KeyValue;
 import io.micrometer.observation.Observation;

@@ -7,7 +7,7 @@ package dev.paddock.testkit;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Paddock;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;

@@ -7,7 +7,7 @@ package dev.paddock.testkit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;

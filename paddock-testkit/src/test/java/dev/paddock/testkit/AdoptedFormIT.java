@@ -6,7 +6,7 @@ package dev.paddock.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply.Status;
+import dev.paddock.internal.cache.protocol.AcquireReply.Status;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.testkit.fillstore.FillStoreHarness;
 import dev.paddock.testkit.fillstore.RedisServerHarness;

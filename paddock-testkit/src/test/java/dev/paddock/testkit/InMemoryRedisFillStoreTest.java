@@ -6,9 +6,9 @@ package dev.paddock.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireRequest;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireRequest;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.fillstore.FillStoreHarness;
 import dev.paddock.testkit.fillstore.FillStoreTck;

@@ -9,12 +9,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireRequest;
-import dev.paddock.internal.protocol.FillRequest;
-import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireRequest;
+import dev.paddock.internal.cache.protocol.FillRequest;
+import dev.paddock.internal.cache.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.fillstore.FillStoreHarness;
 import dev.paddock.testkit.fillstore.RedisServerHarness;

@@ -8,9 +8,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.paddock.internal.protocol.BarrierRequest;
-import dev.paddock.internal.protocol.ChangeListener;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.BarrierRequest;
+import dev.paddock.internal.cache.protocol.ChangeListener;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.fillstore.RedisServerHarness;

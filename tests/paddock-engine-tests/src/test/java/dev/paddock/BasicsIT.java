@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import dev.paddock.redis.FencedWrite;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.jedis.JedisRedis;

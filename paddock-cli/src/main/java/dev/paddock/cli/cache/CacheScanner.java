@@ -12,7 +12,7 @@ import dev.paddock.cli.tool.MasterConnections;
 import dev.paddock.cli.tool.RawCommands;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.internal.store.StoredForm.ValueHead;
 import dev.paddock.spi.StoreKey;

@@ -14,7 +14,7 @@ import dev.paddock.cli.tool.Address;
 import dev.paddock.cli.tool.MasterConnections;
 import dev.paddock.cli.tool.Terminal;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.job.JobRecord;
+import dev.paddock.internal.lock.job.JobRecord;
 import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.redis.internal.store.StoredForm.Role;
 import dev.paddock.redis.internal.store.StoredForm.StoredKey;

@@ -7,7 +7,7 @@ package dev.paddock.cli.doctor;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.cli.tool.Ran;
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

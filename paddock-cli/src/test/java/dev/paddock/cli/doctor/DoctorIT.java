@@ -15,7 +15,7 @@ import dev.paddock.cli.cache.CacheCommand;
 import dev.paddock.cli.lease.LeaseCommand;
 import dev.paddock.cli.process.Json;
 import dev.paddock.cli.tool.Ran;
-import dev.paddock.internal.lease.TickClaim;
+import dev.paddock.internal.lock.TickClaim;
 import dev.paddock.redis.RedlockBootstrap;
 import dev.paddock.redis.internal.InfoReply;
 import dev.paddock.redis.internal.store.StoredForm;

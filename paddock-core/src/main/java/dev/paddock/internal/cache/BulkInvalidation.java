@@ -5,7 +5,7 @@
 package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.store.EngineContext;
+import dev.paddock.internal.cache.store.EngineContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.internal.cache;
 
-import dev.paddock.internal.protocol.Generation;
+import dev.paddock.internal.cache.protocol.Generation;
 import dev.paddock.spi.Environment;
 import java.util.HashSet;
 import java.util.Map;

@@ -6,7 +6,7 @@ package dev.paddock.internal.cache;
 
 import static dev.paddock.internal.cache.KeyWriteQueues.complete;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.Collections;

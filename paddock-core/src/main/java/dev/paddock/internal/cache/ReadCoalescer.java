@@ -5,9 +5,9 @@
 package dev.paddock.internal.cache;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.load.call.Call;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.store.StoreGateway;
+import dev.paddock.internal.cache.load.call.Call;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.store.StoreGateway;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,9 +4,9 @@
  */
 package dev.paddock.jdbc.internal;
 
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidator;
-import dev.paddock.internal.protocol.Generation;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidator;
+import dev.paddock.internal.cache.protocol.Generation;
 import dev.paddock.jdbc.Outbox;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.spring.boot.internal.adoption.AdoptedWriter;
+import dev.paddock.spring.boot.internal.cache.adopt.AdoptedWriter;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 
 /**

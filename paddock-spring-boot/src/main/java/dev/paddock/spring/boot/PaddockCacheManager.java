@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot;
 
-import dev.paddock.spring.boot.internal.manager.OwnCacheManager;
+import dev.paddock.spring.boot.internal.cache.manager.OwnCacheManager;
 import java.util.Collection;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;

@@ -7,12 +7,12 @@ package dev.paddock.testkit.fillstore;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireReply.Status;
-import dev.paddock.internal.protocol.AcquireRequest.Mode;
-import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireReply.Status;
+import dev.paddock.internal.cache.protocol.AcquireRequest.Mode;
+import dev.paddock.internal.cache.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.spi.FillOutcome;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.testkit.fillstore;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.testkit.RedisConsole;
 import java.time.Duration;

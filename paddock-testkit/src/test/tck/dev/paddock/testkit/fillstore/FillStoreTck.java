@@ -6,7 +6,7 @@ package dev.paddock.testkit.fillstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.Environment;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -6,15 +6,15 @@ package dev.paddock.testkit.fillstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireReply.Reason;
-import dev.paddock.internal.protocol.AcquireReply.Status;
-import dev.paddock.internal.protocol.AcquireRequest.Mode;
-import dev.paddock.internal.protocol.FillRequest;
-import dev.paddock.internal.protocol.FillRequest.IfOutdated;
-import dev.paddock.internal.protocol.FillRequest.RecentClear;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireReply.Reason;
+import dev.paddock.internal.cache.protocol.AcquireReply.Status;
+import dev.paddock.internal.cache.protocol.AcquireRequest.Mode;
+import dev.paddock.internal.cache.protocol.FillRequest;
+import dev.paddock.internal.cache.protocol.FillRequest.IfOutdated;
+import dev.paddock.internal.cache.protocol.FillRequest.RecentClear;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spi.FillOutcome;
 import org.junit.jupiter.api.Test;

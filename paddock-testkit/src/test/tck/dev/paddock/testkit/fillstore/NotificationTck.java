@@ -6,13 +6,13 @@ package dev.paddock.testkit.fillstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireReply.Status;
-import dev.paddock.internal.protocol.ChangeListener;
-import dev.paddock.internal.protocol.FillRequest;
-import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireReply.Status;
+import dev.paddock.internal.cache.protocol.ChangeListener;
+import dev.paddock.internal.cache.protocol.FillRequest;
+import dev.paddock.internal.cache.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.StoreKey;

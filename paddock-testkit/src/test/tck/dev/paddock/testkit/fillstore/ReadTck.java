@@ -7,11 +7,11 @@ package dev.paddock.testkit.fillstore;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.FillRequest;
-import dev.paddock.internal.protocol.PutOutcome;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.FillRequest;
+import dev.paddock.internal.cache.protocol.PutOutcome;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.spi.FillOutcome;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;

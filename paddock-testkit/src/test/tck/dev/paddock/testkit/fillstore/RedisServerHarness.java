@@ -7,7 +7,7 @@ package dev.paddock.testkit.fillstore;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.testkit.RealTimeEnvironment;
 import dev.paddock.testkit.RedisClusterProcess;

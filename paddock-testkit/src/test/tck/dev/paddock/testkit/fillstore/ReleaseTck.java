@@ -7,8 +7,8 @@ package dev.paddock.testkit.fillstore;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.AcquireReply.Status;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.AcquireReply.Status;
 import dev.paddock.spi.ExtendOutcome;
 import dev.paddock.spi.FillOutcome;
 import org.junit.jupiter.api.Test;

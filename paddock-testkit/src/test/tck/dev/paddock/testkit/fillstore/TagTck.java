@@ -7,9 +7,9 @@ package dev.paddock.testkit.fillstore;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.BarrierRequest;
-import dev.paddock.internal.protocol.MarkerStore;
-import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.BarrierRequest;
+import dev.paddock.internal.cache.protocol.MarkerStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
 import dev.paddock.spi.StoreKey;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

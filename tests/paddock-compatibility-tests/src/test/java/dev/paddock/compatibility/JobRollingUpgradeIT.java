@@ -8,8 +8,8 @@ import static dev.paddock.compatibility.Application.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.paddock.internal.job.JobRecord;
-import dev.paddock.internal.job.JobRecord.Outcome;
+import dev.paddock.internal.lock.job.JobRecord;
+import dev.paddock.internal.lock.job.JobRecord.Outcome;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.time.Instant;

@@ -13,7 +13,7 @@ import dev.paddock.Cache;
 import dev.paddock.LeaseLock;
 import dev.paddock.PaddockException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RedisClusterProcess;

@@ -7,8 +7,8 @@ package dev.paddock.clients;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Cache;
-import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;
 import dev.paddock.testkit.RedisServerProcess;

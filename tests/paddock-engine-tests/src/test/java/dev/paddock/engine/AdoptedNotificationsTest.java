@@ -9,9 +9,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.ConfirmLoads;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.testkit.RequestFate;

@@ -11,10 +11,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.CacheProblem;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.ReadCircuitBreaker;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.ReadCircuitBreaker;
 import dev.paddock.testkit.RequestFate;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,11 +9,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheBuilder;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.EarlyRefresher;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Grant.Fill;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.EarlyRefresher;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Grant.Fill;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -17,7 +17,7 @@ import dev.paddock.LoadContext;
 import dev.paddock.LoadFailedException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.internal.loader.ConditionalPut;
+import dev.paddock.internal.cache.loader.ConditionalPut;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,14 +4,14 @@
  */
 package dev.paddock.engine;
 
-import static dev.paddock.internal.outbox.ChangeLog.ANONYMOUS_WRITER;
+import static dev.paddock.internal.cache.outbox.ChangeLog.ANONYMOUS_WRITER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.StoreException;
-import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.internal.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.ChangeLog;
+import dev.paddock.internal.cache.outbox.Invalidation;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.InMemoryRedis;

@@ -11,12 +11,12 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheBuilder;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Protector;
-import dev.paddock.internal.adopt.miss.ActiveLoad;
-import dev.paddock.internal.adopt.miss.AppKey;
-import dev.paddock.internal.adopt.miss.ClaimLoop;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Protector;
+import dev.paddock.internal.cache.adopt.miss.ActiveLoad;
+import dev.paddock.internal.cache.adopt.miss.AppKey;
+import dev.paddock.internal.cache.adopt.miss.ClaimLoop;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;

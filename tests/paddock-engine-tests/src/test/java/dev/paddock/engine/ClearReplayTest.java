@@ -9,9 +9,9 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.internal.adopt.WriteSequencer;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.cache.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.WriteSequencer;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.RedisDeleter;
 import java.time.Duration;

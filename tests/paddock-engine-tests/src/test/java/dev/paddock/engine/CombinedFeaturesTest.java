@@ -21,7 +21,7 @@ import dev.paddock.PaddockInterruptedException;
 import dev.paddock.RecursiveLoadException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;

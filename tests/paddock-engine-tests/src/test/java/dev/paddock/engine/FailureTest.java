@@ -16,7 +16,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.Paddock;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.FillOutcome;

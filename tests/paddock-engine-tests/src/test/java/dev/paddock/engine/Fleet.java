@@ -13,7 +13,7 @@ import dev.paddock.CacheEvent;
 import dev.paddock.Codecs;
 import dev.paddock.LoadContext;
 import dev.paddock.Paddock;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.RedisFillStore;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spi.StoreOptions;

@@ -9,7 +9,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Timeout.ThreadMode.SEPARATE_THREAD;
 
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.testkit.RedisConsole;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.HashSet;

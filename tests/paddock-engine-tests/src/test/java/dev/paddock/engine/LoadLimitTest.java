@@ -17,7 +17,7 @@ import dev.paddock.Otherwise;
 import dev.paddock.TooManyLoadsException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent;
 import dev.paddock.Otherwise;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
 import java.io.IOException;
 import java.sql.SQLTimeoutException;
 import java.util.ArrayList;

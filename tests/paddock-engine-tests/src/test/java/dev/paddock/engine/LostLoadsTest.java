@@ -7,10 +7,10 @@ package dev.paddock.engine;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Grant.Fill;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Grant.Fill;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;

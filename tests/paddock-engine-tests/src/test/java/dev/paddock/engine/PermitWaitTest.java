@@ -9,7 +9,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.TooManyLoadsException;
-import dev.paddock.internal.adopt.miss.AppKey.SharingScope;
+import dev.paddock.internal.cache.adopt.miss.AppKey.SharingScope;
 import java.net.ConnectException;
 import java.sql.SQLTimeoutException;
 import java.time.Duration;

@@ -11,7 +11,7 @@ import dev.paddock.BulkLoader;
 import dev.paddock.Cache;
 import dev.paddock.CacheAside;
 import dev.paddock.Codecs;
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
 import java.util.List;

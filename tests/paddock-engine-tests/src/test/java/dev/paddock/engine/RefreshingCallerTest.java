@@ -8,12 +8,12 @@ import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Protector;
-import dev.paddock.internal.adopt.miss.ActiveLoad;
-import dev.paddock.internal.adopt.miss.AppKey;
-import dev.paddock.internal.adopt.miss.ClaimLoop;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Protector;
+import dev.paddock.internal.cache.adopt.miss.ActiveLoad;
+import dev.paddock.internal.cache.adopt.miss.AppKey;
+import dev.paddock.internal.cache.adopt.miss.ClaimLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -9,9 +9,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.adopt.Deleter;
-import dev.paddock.internal.adopt.KeyRange;
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.adopt.Deleter;
+import dev.paddock.internal.cache.adopt.KeyRange;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

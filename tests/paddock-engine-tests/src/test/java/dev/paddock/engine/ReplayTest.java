@@ -26,7 +26,7 @@ import dev.paddock.TooManyCallsException;
 import dev.paddock.engine.Fleet.Answer;
 import dev.paddock.engine.Fleet.Node;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.testkit.RedisRequest;
 import dev.paddock.testkit.RequestFate;

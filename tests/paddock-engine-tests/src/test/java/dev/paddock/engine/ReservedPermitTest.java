@@ -10,9 +10,9 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheBuilder;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import static org.assertj.core.api.InstanceOfAssertFactories.THROWABLE;
 
 import dev.paddock.LoadFailedException;
 import dev.paddock.internal.SerialExecutor;
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;

@@ -19,7 +19,7 @@ import dev.paddock.PaddockClosedException;
 import dev.paddock.PaddockState;
 import dev.paddock.StoreException;
 import dev.paddock.internal.StoreFailures;
-import dev.paddock.internal.protocol.LazyStoreFactory;
+import dev.paddock.internal.cache.protocol.LazyStoreFactory;
 import dev.paddock.spi.StoreFactory;
 import dev.paddock.testkit.InMemoryPaddock;
 import dev.paddock.testkit.RequestFate;

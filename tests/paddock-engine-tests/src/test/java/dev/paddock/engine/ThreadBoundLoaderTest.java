@@ -10,7 +10,7 @@ import dev.paddock.Cache;
 import dev.paddock.CacheBuilder;
 import dev.paddock.Codecs;
 import dev.paddock.LoadContext;
-import dev.paddock.internal.loader.ThreadBoundLoader;
+import dev.paddock.internal.cache.loader.ThreadBoundLoader;
 import dev.paddock.testkit.InMemoryPaddock;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -7,9 +7,9 @@ package dev.paddock.engine;
 import static dev.paddock.engine.AdoptedNode.bytes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.miss.ActiveLoad;
-import dev.paddock.internal.adopt.miss.ClaimLoop;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.miss.ActiveLoad;
+import dev.paddock.internal.cache.adopt.miss.ClaimLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

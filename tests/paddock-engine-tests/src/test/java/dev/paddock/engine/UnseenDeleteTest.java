@@ -10,11 +10,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.ConfirmLoads;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Grant.Fill;
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Grant.Fill;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.testkit.KeyState;

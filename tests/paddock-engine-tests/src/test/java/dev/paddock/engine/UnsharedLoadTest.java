@@ -9,10 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheEvent.ExtraLoad;
 import dev.paddock.ConfirmLoads;
-import dev.paddock.internal.adopt.Claim;
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Grant;
-import dev.paddock.internal.adopt.Grant.Fill;
+import dev.paddock.internal.cache.adopt.Claim;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Grant.Fill;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spi.StoreKey;
 import java.time.Duration;

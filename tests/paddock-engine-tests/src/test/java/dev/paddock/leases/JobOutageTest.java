@@ -13,7 +13,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseEvent;
 import dev.paddock.LeaseOptions;
 import dev.paddock.StoreException;
-import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lock.DirectLeaseOps;
 import dev.paddock.leases.LeaseFleet.Attempt;
 import dev.paddock.leases.LeaseFleet.Node;
 import dev.paddock.testkit.RequestFate;

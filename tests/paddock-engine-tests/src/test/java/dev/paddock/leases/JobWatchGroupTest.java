@@ -10,10 +10,10 @@ import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.job.CronJob;
-import dev.paddock.internal.job.JobWatch;
-import dev.paddock.internal.job.JobWatchGroup;
-import dev.paddock.internal.lease.JobStore;
+import dev.paddock.internal.lock.JobStore;
+import dev.paddock.internal.lock.job.CronJob;
+import dev.paddock.internal.lock.job.JobWatch;
+import dev.paddock.internal.lock.job.JobWatchGroup;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;
 import java.time.Instant;

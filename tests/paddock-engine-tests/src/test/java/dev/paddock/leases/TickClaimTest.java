@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.Lease;
 import dev.paddock.LeaseEvent;
-import dev.paddock.internal.lease.TickClaim;
+import dev.paddock.internal.lock.TickClaim;
 import dev.paddock.leases.LeaseFleet.Node;
 import dev.paddock.testkit.RequestFate;
 import java.time.Duration;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
-import dev.paddock.internal.load.waiting.BlankFailure;
-import dev.paddock.internal.load.waiting.FailureClassifier;
+import dev.paddock.internal.cache.load.waiting.BlankFailure;
+import dev.paddock.internal.cache.load.waiting.FailureClassifier;
 import dev.paddock.testkit.internal.DatabaseProcess;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.R2dbcException;

@@ -10,7 +10,7 @@ import static org.springframework.transaction.support.TransactionSynchronization
 
 import dev.paddock.spring.boot.internal.context.DatabaseResources;
 import dev.paddock.spring.boot.internal.context.DatabaseResources.BoundConnection;
-import dev.paddock.spring.boot.internal.sharing.EarlierReads;
+import dev.paddock.spring.boot.internal.lock.sharing.EarlierReads;
 import jakarta.persistence.EntityManager;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;

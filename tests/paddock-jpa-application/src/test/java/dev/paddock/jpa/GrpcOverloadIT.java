@@ -7,8 +7,8 @@ package dev.paddock.jpa;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.paddock.internal.load.waiting.BlankFailure;
-import dev.paddock.internal.load.waiting.FailureClassifier;
+import dev.paddock.internal.cache.load.waiting.BlankFailure;
+import dev.paddock.internal.cache.load.waiting.FailureClassifier;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;

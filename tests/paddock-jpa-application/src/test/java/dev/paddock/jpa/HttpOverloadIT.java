@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpServer;
-import dev.paddock.internal.load.waiting.FailureClassifier;
+import dev.paddock.internal.cache.load.waiting.FailureClassifier;
 import feign.Feign;
 import feign.Request;
 import feign.RequestLine;

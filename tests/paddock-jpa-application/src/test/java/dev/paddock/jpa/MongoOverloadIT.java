@@ -14,7 +14,7 @@ import com.mongodb.ServerApi;
 import com.mongodb.ServerApiVersion;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
-import dev.paddock.internal.load.waiting.FailureClassifier;
+import dev.paddock.internal.cache.load.waiting.FailureClassifier;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import dev.paddock.internal.load.waiting.FailureClassifier;
+import dev.paddock.internal.cache.load.waiting.FailureClassifier;
 import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.sql.Connection;

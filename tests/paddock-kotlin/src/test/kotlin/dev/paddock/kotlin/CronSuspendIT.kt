@@ -4,7 +4,7 @@
  */
 package dev.paddock.kotlin
 
-import dev.paddock.internal.job.JobRecord
+import dev.paddock.internal.lock.job.JobRecord
 import dev.paddock.spring.boot.Leased
 import dev.paddock.testkit.RedisServerProcess
 import kotlinx.coroutines.yield

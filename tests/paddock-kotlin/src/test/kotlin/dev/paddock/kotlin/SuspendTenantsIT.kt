@@ -4,8 +4,8 @@
  */
 package dev.paddock.kotlin
 
-import dev.paddock.internal.adopt.Protector
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext
+import dev.paddock.internal.cache.adopt.Protector
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext
 import dev.paddock.testkit.RedisServerProcess
 import java.time.Duration
 import java.util.concurrent.ConcurrentHashMap

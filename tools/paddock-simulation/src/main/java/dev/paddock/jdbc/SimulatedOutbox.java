@@ -5,8 +5,8 @@
 package dev.paddock.jdbc;
 
 import dev.paddock.Paddock;
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import java.sql.SQLException;
 import java.time.Duration;

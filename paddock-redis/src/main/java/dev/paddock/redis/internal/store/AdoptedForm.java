@@ -7,7 +7,7 @@ package dev.paddock.redis.internal.store;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.cache.adopt.RawValues;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.StoreFactory;
@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Protects values that an application already keeps in Redis, without changing their keys, bytes or
  * TTLs. Only lease records are added, which a fill may turn into a {@linkplain
- * dev.paddock.internal.protocol.FillRequest.Receipt receipt}. Meant for framework integrations.
+ * dev.paddock.internal.cache.protocol.FillRequest.Receipt receipt}. Meant for framework
+ * integrations.
  *
  * <p>In a cache of adopted values, the key format's output is the full Redis key; the cache's name
  * and prefix are not part of it. The codec must wrap values with {@link #payload} and unwrap them

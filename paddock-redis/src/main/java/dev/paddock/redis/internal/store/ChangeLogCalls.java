@@ -5,7 +5,7 @@
 package dev.paddock.redis.internal.store;
 
 import dev.paddock.internal.RedisError;
-import dev.paddock.internal.protocol.ChangeLogRequest;
+import dev.paddock.internal.cache.protocol.ChangeLogRequest;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;
 import java.util.List;

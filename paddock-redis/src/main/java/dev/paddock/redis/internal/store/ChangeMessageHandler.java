@@ -6,8 +6,8 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.protocol.BarrierRequest;
-import dev.paddock.internal.protocol.ChangeListener;
+import dev.paddock.internal.cache.protocol.BarrierRequest;
+import dev.paddock.internal.cache.protocol.ChangeListener;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.concurrent.CompletionStage;

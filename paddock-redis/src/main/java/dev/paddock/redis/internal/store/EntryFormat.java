@@ -6,8 +6,8 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -8,7 +8,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.paddock.internal.StoreFailures;
 import dev.paddock.internal.async.FutureErrors;
-import dev.paddock.internal.protocol.KeyPage;
+import dev.paddock.internal.cache.protocol.KeyPage;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.KeyScanner;
 import dev.paddock.spi.StoreKey;

@@ -7,9 +7,9 @@ package dev.paddock.redis.internal.store;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.protocol.PermitListener;
-import dev.paddock.internal.protocol.PermitReply;
-import dev.paddock.internal.protocol.PermitRequest;
+import dev.paddock.internal.cache.protocol.PermitListener;
+import dev.paddock.internal.cache.protocol.PermitReply;
+import dev.paddock.internal.cache.protocol.PermitRequest;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -6,8 +6,8 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import dev.paddock.internal.protocol.BarrierRequest;
-import dev.paddock.internal.protocol.MarkerStore;
+import dev.paddock.internal.cache.protocol.BarrierRequest;
+import dev.paddock.internal.cache.protocol.MarkerStore;
 import dev.paddock.spi.StoreKey;
 import java.util.HashSet;
 import java.util.HexFormat;

@@ -6,7 +6,7 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.adopt.RawValues;
+import dev.paddock.internal.cache.adopt.RawValues;
 import dev.paddock.redis.internal.ScriptFiles;
 import java.util.Locale;
 

@@ -7,7 +7,7 @@ package dev.paddock.redis.internal.store;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.protocol.Generation;
+import dev.paddock.internal.cache.protocol.Generation;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.spi.StoreKey;
 import java.util.ArrayList;

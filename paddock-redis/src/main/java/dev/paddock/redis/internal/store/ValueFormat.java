@@ -6,9 +6,9 @@ package dev.paddock.redis.internal.store;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.internal.adopt.RawValues;
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.adopt.RawValues;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.spi.StoreKey;
 import java.util.Arrays;
 import java.util.Locale;

@@ -6,8 +6,8 @@ package dev.paddock.redis.internal.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.ReadReply;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import java.util.Arrays;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

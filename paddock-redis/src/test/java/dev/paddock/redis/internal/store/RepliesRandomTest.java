@@ -8,11 +8,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.paddock.internal.protocol.AcquireReply;
-import dev.paddock.internal.protocol.MarkerStore;
-import dev.paddock.internal.protocol.PermitReply;
-import dev.paddock.internal.protocol.PutOutcome;
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.AcquireReply;
+import dev.paddock.internal.cache.protocol.MarkerStore;
+import dev.paddock.internal.cache.protocol.PermitReply;
+import dev.paddock.internal.cache.protocol.PutOutcome;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.redis.internal.store.LeaseReplies.Inspection;
 import dev.paddock.redis.internal.store.RedlockReplies.CommitStatus;
 import dev.paddock.redis.internal.store.RedlockReplies.ReadmitStatus;

@@ -7,7 +7,7 @@ package dev.paddock.redis.internal.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.StoredEntry;
+import dev.paddock.internal.cache.protocol.StoredEntry;
 import dev.paddock.redis.internal.store.StoredForm.Role;
 import dev.paddock.redis.internal.store.StoredForm.StoredKey;
 import dev.paddock.spi.StoreKey;

@@ -14,7 +14,7 @@ import dev.paddock.CacheAside;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.connection.PipelinedDeletes;
+import dev.paddock.spring.boot.internal.redis.PipelinedDeletes;
 import dev.paddock.testkit.RedisCommands;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.FaultProxy;

@@ -17,7 +17,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.fixture.PooledJedis;
-import dev.paddock.spring.boot.internal.connection.Interception;
+import dev.paddock.spring.boot.internal.redis.Interception;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.internal.store.AdoptedForm;
 import dev.paddock.spring.boot.PaddockSwitch;
 import dev.paddock.spring.boot.ProtectionMode;

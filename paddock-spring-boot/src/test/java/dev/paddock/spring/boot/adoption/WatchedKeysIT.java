@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.transaction.ThreadEvictions;
+import dev.paddock.spring.boot.internal.cache.transaction.ThreadEvictions;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;

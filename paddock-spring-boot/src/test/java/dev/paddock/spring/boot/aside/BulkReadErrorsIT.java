@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.spring.boot.aside.Pages.Kind;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
-import dev.paddock.spring.boot.internal.aside.PlainAsideAutoConfiguration;
+import dev.paddock.spring.boot.internal.cache.aside.PlainAsideAutoConfiguration;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;

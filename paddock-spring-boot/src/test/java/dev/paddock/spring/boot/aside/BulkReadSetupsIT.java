@@ -17,7 +17,7 @@ import dev.paddock.spring.boot.aside.Pages.Kind;
 import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
-import dev.paddock.spring.boot.internal.aside.PlainAsideAutoConfiguration;
+import dev.paddock.spring.boot.internal.cache.aside.PlainAsideAutoConfiguration;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;

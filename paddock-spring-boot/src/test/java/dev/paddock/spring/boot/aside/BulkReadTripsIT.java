@@ -15,7 +15,7 @@ import dev.paddock.CacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.aside.Pages.Kind;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.dispatch.CommandPools;
+import dev.paddock.spring.boot.internal.redis.dispatch.CommandPools;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.io.Serializable;

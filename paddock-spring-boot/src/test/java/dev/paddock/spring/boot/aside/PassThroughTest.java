@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.CacheAside;
 import dev.paddock.spring.boot.CacheAsideFactory;
-import dev.paddock.spring.boot.internal.aside.PlainAsideAutoConfiguration;
+import dev.paddock.spring.boot.internal.cache.aside.PlainAsideAutoConfiguration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -15,7 +15,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.connection.KeyLister;
+import dev.paddock.spring.boot.internal.redis.KeyLister;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
 import dev.paddock.testkit.internal.Ports;

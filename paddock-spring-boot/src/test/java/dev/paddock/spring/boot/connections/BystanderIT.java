@@ -14,7 +14,7 @@ import dev.paddock.spring.boot.fixture.HeldQuery;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.dispatch.Outages;
+import dev.paddock.spring.boot.internal.redis.dispatch.Outages;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;

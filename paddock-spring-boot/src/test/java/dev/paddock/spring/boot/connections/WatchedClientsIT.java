@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.fixture.Library.Shape;
 import dev.paddock.spring.boot.fixture.Redisson;
 import dev.paddock.spring.boot.fixture.Templates;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
-import dev.paddock.spring.boot.internal.watch.ClientWatcher;
+import dev.paddock.spring.boot.internal.cache.adopt.watch.ClientWatcher;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.SentinelGroup;
 import java.time.Duration;

@@ -18,7 +18,7 @@ import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Library;
 import dev.paddock.spring.boot.fixture.Library.Query;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

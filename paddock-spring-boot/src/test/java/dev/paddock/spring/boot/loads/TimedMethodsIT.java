@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.loads;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.load.Caller.InterceptedCall;
+import dev.paddock.spring.boot.internal.cache.load.Caller.InterceptedCall;
 import dev.paddock.testkit.RedisServerProcess;
 import io.github.resilience4j.bulkhead.annotation.Bulkhead;
 import io.github.resilience4j.circuitbreaker.annotation.CircuitBreaker;

@@ -7,7 +7,7 @@ package dev.paddock.spring.boot.locks;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.job.JobRecord;
+import dev.paddock.internal.lock.job.JobRecord;
 import dev.paddock.redis.internal.store.StoredForm;
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.fixture.Contexts;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.manager;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.adopt.miss.ActiveLoad;
+import dev.paddock.internal.cache.adopt.miss.ActiveLoad;
 import dev.paddock.spring.boot.fixture.Contexts;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.ArrayList;

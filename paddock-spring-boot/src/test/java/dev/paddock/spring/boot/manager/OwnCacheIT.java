@@ -11,7 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.fixture.Contexts;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisServerProcess;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -10,7 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.paddock.Paddock;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.time.Duration;

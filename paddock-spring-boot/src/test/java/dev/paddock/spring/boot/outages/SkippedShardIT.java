@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.paddock.spring.boot.CacheAsideFactory;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.Templates;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;
 import java.util.List;

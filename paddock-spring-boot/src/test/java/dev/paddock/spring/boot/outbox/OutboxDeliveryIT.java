@@ -9,14 +9,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.partitioningBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.outbox.ChangeLog;
+import dev.paddock.internal.cache.outbox.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.jdbc.OutboxState;
 import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
-import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.outbox.Outboxes;
 import dev.paddock.spring.boot.outbox.OutboxLateValuesIT.Prices;
 import dev.paddock.testkit.RedisClusterProcess;
 import dev.paddock.testkit.RedisServerProcess;

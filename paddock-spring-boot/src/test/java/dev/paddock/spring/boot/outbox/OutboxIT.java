@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.HotKeys;
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.redis.internal.store.AdoptedForm;
@@ -20,7 +20,7 @@ import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
 import dev.paddock.spring.boot.internal.actuator.PaddockEndpoint;
 import dev.paddock.spring.boot.internal.actuator.PaddockHealth;
-import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import dev.paddock.spring.boot.internal.cache.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.CommandCounter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

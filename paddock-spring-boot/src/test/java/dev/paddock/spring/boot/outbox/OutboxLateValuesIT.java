@@ -6,18 +6,18 @@ package dev.paddock.spring.boot.outbox;
 
 import static dev.paddock.spring.boot.fixture.Instance.eventually;
 import static dev.paddock.spring.boot.fixture.Library.later;
-import static dev.paddock.spring.boot.internal.transaction.CacheTransaction.MAX_DEFERRED_FILLS;
+import static dev.paddock.spring.boot.internal.cache.transaction.CacheTransaction.MAX_DEFERRED_FILLS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.paddock.PaddockInterruptedException;
-import dev.paddock.internal.outbox.ChangeLog;
+import dev.paddock.internal.cache.outbox.ChangeLog;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.fixture.CommandStats;
 import dev.paddock.spring.boot.fixture.Instance;
 import dev.paddock.spring.boot.fixture.LenientErrors;
 import dev.paddock.spring.boot.fixture.TemplateWriter;
-import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import dev.paddock.spring.boot.internal.cache.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
 import dev.paddock.testkit.internal.CloudRedisProxy;
 import io.lettuce.core.resource.ClientResources;

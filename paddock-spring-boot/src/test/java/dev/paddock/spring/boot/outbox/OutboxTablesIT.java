@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.paddock.jdbc.Outbox;
 import dev.paddock.spring.boot.fixture.EngineLog;
 import dev.paddock.spring.boot.fixture.Instance;
-import dev.paddock.spring.boot.internal.outbox.Outboxes;
+import dev.paddock.spring.boot.internal.cache.outbox.Outboxes;
 import dev.paddock.testkit.RedisServerProcess;
 import java.sql.Connection;
 import java.sql.SQLException;

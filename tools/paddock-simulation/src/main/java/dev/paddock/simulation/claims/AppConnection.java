@@ -8,8 +8,8 @@ import static dev.paddock.simulation.world.RedisText.bytes;
 import static dev.paddock.simulation.world.RedisText.text;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.RedisDeleter;

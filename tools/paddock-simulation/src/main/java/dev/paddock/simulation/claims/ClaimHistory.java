@@ -6,7 +6,7 @@ package dev.paddock.simulation.claims;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.paddock.internal.adopt.KeyRange;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.simulation.fleet.Pod;
 import dev.paddock.simulation.world.Invariant;
 import java.time.Duration;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation.claims;
 
-import dev.paddock.internal.adopt.Grant;
+import dev.paddock.internal.cache.adopt.Grant;
 import dev.paddock.simulation.world.Scheduler;
 import java.util.ArrayList;
 import java.util.HashMap;

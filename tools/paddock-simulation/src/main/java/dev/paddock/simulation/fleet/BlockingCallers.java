@@ -4,7 +4,7 @@
  */
 package dev.paddock.simulation.fleet;
 
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Set;

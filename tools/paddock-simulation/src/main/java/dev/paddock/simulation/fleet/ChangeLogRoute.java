@@ -6,10 +6,10 @@ package dev.paddock.simulation.fleet;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.paddock.internal.outbox.ChangeLog;
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidator;
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.outbox.ChangeLog;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidator;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.simulation.world.Invariant;
 import dev.paddock.simulation.world.World;

@@ -7,7 +7,7 @@ package dev.paddock.simulation.fleet;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.AsyncLoader;
-import dev.paddock.internal.outbox.ChangeLog;
+import dev.paddock.internal.cache.outbox.ChangeLog;
 import dev.paddock.jdbc.SimulatedOutbox;
 import dev.paddock.jdbc.internal.DeliveryRoute;
 import dev.paddock.simulation.plan.Kind;

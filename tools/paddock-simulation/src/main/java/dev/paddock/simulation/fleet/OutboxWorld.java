@@ -7,9 +7,9 @@ package dev.paddock.simulation.fleet;
 import static java.util.Objects.requireNonNull;
 
 import dev.paddock.Paddock;
-import dev.paddock.internal.outbox.Invalidation;
-import dev.paddock.internal.outbox.Invalidator;
-import dev.paddock.internal.outbox.Invalidators;
+import dev.paddock.internal.cache.outbox.Invalidation;
+import dev.paddock.internal.cache.outbox.Invalidator;
+import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.jdbc.SimulatedOutbox;
 import dev.paddock.jdbc.SimulatedOutboxTable;
 import dev.paddock.jdbc.internal.DeliveryRoute;

@@ -6,10 +6,10 @@ package dev.paddock.simulation.fleet;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.paddock.internal.adopt.Claimant;
-import dev.paddock.internal.adopt.Protector;
-import dev.paddock.internal.adopt.miss.ClaimLoop;
-import dev.paddock.internal.adopt.miss.UnsharedKey;
+import dev.paddock.internal.cache.adopt.Claimant;
+import dev.paddock.internal.cache.adopt.Protector;
+import dev.paddock.internal.cache.adopt.miss.ClaimLoop;
+import dev.paddock.internal.cache.adopt.miss.UnsharedKey;
 import dev.paddock.simulation.world.Invariant;
 import java.time.Duration;
 import java.util.ArrayDeque;

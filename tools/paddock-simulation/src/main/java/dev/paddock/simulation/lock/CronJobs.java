@@ -5,8 +5,8 @@
 package dev.paddock.simulation.lock;
 
 import dev.paddock.Lease;
-import dev.paddock.internal.lease.DirectLeaseOps;
-import dev.paddock.internal.lease.TickClaim;
+import dev.paddock.internal.lock.DirectLeaseOps;
+import dev.paddock.internal.lock.TickClaim;
 import dev.paddock.simulation.lock.JobWorld.Instance;
 import dev.paddock.simulation.world.Invariant;
 import java.time.Duration;

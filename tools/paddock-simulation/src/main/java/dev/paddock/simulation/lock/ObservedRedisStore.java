@@ -5,7 +5,7 @@
 package dev.paddock.simulation.lock;
 
 import dev.paddock.LeaseInspection;
-import dev.paddock.internal.LeaseRetention;
+import dev.paddock.internal.lock.LeaseRetention;
 import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.HintSubscription;
 import dev.paddock.spi.LeaseExpiry;

@@ -16,10 +16,10 @@ import java.util.List;
  */
 final class ClaimMutations {
   private static final String UNCONFIRMED_WRITES_FILE =
-      ENGINE + "adopt/engine/UnconfirmedWrites.java";
+      ENGINE + "cache/adopt/engine/UnconfirmedWrites.java";
   private static final String ORDERED_WRITES_FILE =
-      ENGINE + "adopt/engine/DefaultWriteSequencer.java";
-  private static final String REVOCATIONS_FILE = ENGINE + "adopt/engine/LoadRevoker.java";
+      ENGINE + "cache/adopt/engine/DefaultWriteSequencer.java";
+  private static final String REVOCATIONS_FILE = ENGINE + "cache/adopt/engine/LoadRevoker.java";
 
   private ClaimMutations() {}
 
@@ -56,13 +56,13 @@ final class ClaimMutations {
         of(
             "stale-value-in-transaction",
             "a transaction gets a stale value instead of waiting",
-            ENGINE + "adopt/miss/ClaimLoop.java",
+            ENGINE + "cache/adopt/miss/ClaimLoop.java",
             "claimant.mayWrite() || (!blocking && claimant.holdsDbConnection())",
             "false"),
         of(
             "stale-value-after-expiry",
             "a slow load that fails is answered with a value that has expired meanwhile",
-            ENGINE + "adopt/engine/DefaultProtector.java",
+            ENGINE + "cache/adopt/engine/DefaultProtector.java",
             "if (nanosLeft < 0) {",
             "if (false) {"),
         of(
@@ -151,13 +151,13 @@ final class ClaimMutations {
         of(
             "repeat-keeps-first-time",
             "a key's next eviction does not postpone its waiting repeat",
-            ENGINE + "adopt/engine/RepeatedEvictions.java",
+            ENGINE + "cache/adopt/engine/RepeatedEvictions.java",
             "      remove(range);",
             "if (waiting.containsKey(range)) { return; }"),
         of(
             "bulk-read-misses-its-grants",
             "a bulk read keeps waiting although its keys have been granted",
-            ENGINE + "load/bulk/GrantBatcher.java",
+            ENGINE + "cache/load/bulk/GrantBatcher.java",
             "onGranted.accept(() -> loaded.complete(Collections.emptyMap()));",
             ""),
         of(

@@ -11,8 +11,8 @@ import java.util.List;
 
 /** Deliberate bugs in how calls wait for a load limit's permit, and when they give up. */
 final class PermitMutations {
-  private static final String WAIT_POLICY_FILE = ENGINE + "load/waiting/WaitPolicy.java";
-  private static final String TIMEOUT_BALANCE_FILE = ENGINE + "limit/TimeoutTracker.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "cache/load/waiting/WaitPolicy.java";
+  private static final String TIMEOUT_BALANCE_FILE = ENGINE + "cache/limit/TimeoutTracker.java";
 
   private PermitMutations() {}
 
@@ -31,13 +31,13 @@ final class PermitMutations {
         of(
             "queued-callers-stay",
             "the callers of a process's own queued load never give up",
-            ENGINE + "load/LoadPermits.java",
+            ENGINE + "cache/load/LoadPermits.java",
             "context.responder().refuseFutilePermitWaits();",
             ""),
         of(
             "remote-callers-stay",
             "callers that wait for another process's queued load never give up",
-            ENGINE + "load/AcquireStage.java",
+            ENGINE + "cache/load/AcquireStage.java",
             "responder.refuseFutilePermitWaits();",
             ""),
         of(
@@ -109,13 +109,13 @@ final class PermitMutations {
         of(
             "queue-any-arguments",
             "a caller that gets no permit takes a timeout with other arguments",
-            ENGINE + "load/waiting/FallbackHandler.java",
+            ENGINE + "cache/load/waiting/FallbackHandler.java",
             "timeout.withExceptionForOthers(refusal)",
             "new Claim.Failure(timeout.blank(), null, null)"),
         of(
             "bypass-takes-no-permit",
             "a caller that bypasses its key ignores the load limit",
-            ENGINE + "load/LoadPermits.java",
+            ENGINE + "cache/load/LoadPermits.java",
             "this.limiter = cache.limiter();",
             "this.limiter = context.mode() == FlightMode.BYPASS ? null : cache.limiter();"));
   }

@@ -41,19 +41,19 @@ final class StalenessMutations {
         of(
             "clear-mark-ignored",
             "the first load after a clear or a listing is shared like any other",
-            ENGINE + "load/fill/ClearMarks.java",
+            ENGINE + "cache/load/fill/ClearMarks.java",
             "reply instanceof ReadReply.Found",
             "false"),
         of(
             "clear-marker-ignored",
             "the first load after a clear of an own cache is shared like any other",
-            ENGINE + "load/SecondLoad.java",
+            ENGINE + "cache/load/SecondLoad.java",
             "markers.showInvalidationWithin(RECENT)",
             "false"),
         of(
             "evicting-caller-shares",
             "a thread that has just evicted a key takes another caller's load",
-            ENGINE + "load/call/Call.java",
+            ENGINE + "cache/load/call/Call.java",
             "loadsAlone && !isConditionalPut()",
             "false"));
   }

@@ -11,9 +11,9 @@ import java.util.List;
 
 /** Deliberate bugs in when callers wait for a load, share its outcome or run their own. */
 final class TrafficMutations {
-  private static final String WAIT_POLICY_FILE = ENGINE + "load/waiting/WaitPolicy.java";
+  private static final String WAIT_POLICY_FILE = ENGINE + "cache/load/waiting/WaitPolicy.java";
   private static final String RECENT_UNSTORED_FILE =
-      ENGINE + "load/waiting/RecentUnstoredLoads.java";
+      ENGINE + "cache/load/waiting/RecentUnstoredLoads.java";
 
   private TrafficMutations() {}
 
@@ -26,14 +26,14 @@ final class TrafficMutations {
         of(
             "failure-shared",
             "waiters get the exception of another caller",
-            ENGINE + "load/LoadCompletion.java",
+            ENGINE + "cache/load/LoadCompletion.java",
             "(table.waitPolicy.acceptsFailures(call)\n"
                 + "              && table.waitPolicy.acceptsFailures(loadingCall))",
             "true"),
         of(
             "method-runs-twice",
             "a caller whose method has failed claims the key again",
-            ENGINE + "adopt/miss/ClaimLoop.java",
+            ENGINE + "cache/adopt/miss/ClaimLoop.java",
             "? loaded",
             "? getAsync(loader, callerLeft)"),
         of(
@@ -57,19 +57,19 @@ final class TrafficMutations {
         of(
             "release-hides-ending",
             "other processes do not learn how a load has ended",
-            ENGINE + "load/fill/FillWriter.java",
+            ENGINE + "cache/load/fill/FillWriter.java",
             "ending.counterIncrement",
             "0"),
         of(
             "commits-wait-in-turn",
             "a transaction that holds puts waits for another's commit",
-            ENGINE + "load/Hedging.java",
+            ENGINE + "cache/load/Hedging.java",
             "call.claimant().hasDeferredPuts()",
             "false"),
         of(
             "idle-flight-stays",
             "a flight whose callers have left stays until the lease expires",
-            ENGINE + "load/Flight.java",
+            ENGINE + "cache/load/Flight.java",
             "lastReadMissed() || !cache.config().refreshOnCaller()",
             "false"),
         of(
@@ -87,7 +87,7 @@ final class TrafficMutations {
         of(
             "bypass-not-stored",
             "the value of a load beside the lease holder's is not stored",
-            ENGINE + "load/AcquireStage.java",
+            ENGINE + "cache/load/AcquireStage.java",
             "context.lease().set(requests.borrowLease(held));",
             ""),
         of(
@@ -105,7 +105,7 @@ final class TrafficMutations {
         of(
             "overload-any-arguments",
             "a timeout is passed on to callers with other arguments",
-            ENGINE + "adopt/Claim.java",
+            ENGINE + "cache/adopt/Claim.java",
             "Arrays.deepEquals(caller.arguments().toArray(), arguments.toArray())",
             "true"),
         of(
@@ -117,13 +117,13 @@ final class TrafficMutations {
         of(
             "overload-shares-object",
             "waiters get the exception object of the load that timed out",
-            ENGINE + "load/waiting/BlankFailure.java",
+            ENGINE + "cache/load/waiting/BlankFailure.java",
             "return plan.factory.create();",
             "plan.factory.create(); return original;"),
         of(
             "overload-shares-refusal",
             "a security exception counts as a timeout if one has caused it",
-            ENGINE + "load/waiting/FailureClassifier.java",
+            ENGINE + "cache/load/waiting/FailureClassifier.java",
             " && !denied",
             ""),
         of(
@@ -135,7 +135,7 @@ final class TrafficMutations {
         of(
             "hedge-stays-in-process",
             "a load that began in an outage is hedged without asking Redis",
-            ENGINE + "load/call/AttemptFlags.java",
+            ENGINE + "cache/load/call/AttemptFlags.java",
             "localOnly = localOnly && !storeRecovered.getAsBoolean();",
             "",
             "skipStore = localOnly;",

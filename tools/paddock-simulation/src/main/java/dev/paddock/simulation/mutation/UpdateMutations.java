@@ -11,9 +11,10 @@ import java.util.List;
 
 /** Deliberate bugs in how read-write transactions load. */
 final class UpdateMutations {
-  private static final String CLAIM_CALL_FILE = ENGINE + "load/call/ClaimCall.java";
-  private static final String RECEIPTS_FILE = ENGINE + "load/ReceiptPolicy.java";
-  private static final String UNCOMMITTED_LOAD_FILE = ENGINE + "adopt/miss/UncommittedLoad.java";
+  private static final String CLAIM_CALL_FILE = ENGINE + "cache/load/call/ClaimCall.java";
+  private static final String RECEIPTS_FILE = ENGINE + "cache/load/ReceiptPolicy.java";
+  private static final String UNCOMMITTED_LOAD_FILE =
+      ENGINE + "cache/adopt/miss/UncommittedLoad.java";
 
   private UpdateMutations() {}
 
@@ -44,7 +45,7 @@ final class UpdateMutations {
         of(
             "own-load-borrows",
             "a transaction's value does not replace an older load's",
-            ENGINE + "load/LeaseRequests.java",
+            ENGINE + "cache/load/LeaseRequests.java",
             "flightMode == FlightMode.UNSHARED",
             "false"),
         of(

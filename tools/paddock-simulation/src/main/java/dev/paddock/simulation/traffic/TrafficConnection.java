@@ -6,8 +6,8 @@ package dev.paddock.simulation.traffic;
 
 import static dev.paddock.simulation.world.RedisText.bytes;
 
-import dev.paddock.internal.adopt.KeyRange;
 import dev.paddock.internal.async.FutureErrors;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.RedisTransport;
 import dev.paddock.redis.internal.RedisDeleter;

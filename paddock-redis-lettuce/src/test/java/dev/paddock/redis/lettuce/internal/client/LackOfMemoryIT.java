@@ -6,8 +6,8 @@ package dev.paddock.redis.lettuce.internal.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.paddock.internal.protocol.FillStore;
-import dev.paddock.internal.protocol.ReadReply;
+import dev.paddock.internal.cache.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.ReadReply;
 import dev.paddock.redis.lettuce.LettuceClients;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spi.StoreFactory;

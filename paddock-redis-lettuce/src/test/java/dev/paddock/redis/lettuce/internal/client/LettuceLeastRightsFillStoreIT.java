@@ -4,7 +4,7 @@
  */
 package dev.paddock.redis.lettuce.internal.client;
 
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.lettuce.LettuceRedis;
 import dev.paddock.spi.Environment;
 import dev.paddock.testkit.RedisConsole;

@@ -16,7 +16,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.paddock.PaddockInterruptedException;
 import dev.paddock.StoreException;
-import dev.paddock.internal.protocol.FillStore;
+import dev.paddock.internal.cache.protocol.FillStore;
 import dev.paddock.redis.RedisReplyException;
 import dev.paddock.redis.internal.Redactor;
 import dev.paddock.redis.lettuce.LettuceRedis;

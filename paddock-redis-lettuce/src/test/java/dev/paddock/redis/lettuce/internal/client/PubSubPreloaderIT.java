@@ -66,7 +66,7 @@ final class PubSubPreloaderIT {
           String printed = Files.readString(output);
           return printed.contains("connected: ")
               && printed.contains(RedisPubSubCommands.class.getName())
-              && printed.contains("dev.paddock.internal.load.fill.FillWriter");
+              && printed.contains("dev.paddock.internal.cache.load.fill.FillWriter");
         });
         assertThat(connections(redis)).isEqualTo(before + 1);
       } finally {

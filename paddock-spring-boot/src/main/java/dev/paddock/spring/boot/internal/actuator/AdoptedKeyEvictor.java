@@ -11,10 +11,10 @@ import static org.springframework.boot.actuate.endpoint.web.WebEndpointResponse.
 
 import dev.paddock.StoreException;
 import dev.paddock.spring.boot.internal.Beans;
-import dev.paddock.spring.boot.internal.adoption.CacheGraph;
-import dev.paddock.spring.boot.internal.engine.CacheUsage;
-import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.cache.adopt.CacheGraph;
+import dev.paddock.spring.boot.internal.cache.adopt.engine.CacheUsage;
+import dev.paddock.spring.boot.internal.cache.adopt.engine.ProtectionSwitch;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

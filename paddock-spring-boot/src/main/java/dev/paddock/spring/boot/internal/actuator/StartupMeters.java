@@ -5,16 +5,16 @@
 package dev.paddock.spring.boot.internal.actuator;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.internal.job.JobReport;
+import dev.paddock.internal.lock.job.JobReport;
 import dev.paddock.micrometer.JobMetrics;
 import dev.paddock.micrometer.PaddockMetrics;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.Beans;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.engine.ProtectionSwitch;
-import dev.paddock.spring.boot.internal.intercept.ProtectionContext;
-import dev.paddock.spring.boot.internal.job.JobStatus;
-import dev.paddock.spring.boot.internal.job.WatchedJobs;
+import dev.paddock.spring.boot.internal.cache.adopt.engine.ProtectionSwitch;
+import dev.paddock.spring.boot.internal.cache.intercept.ProtectionContext;
+import dev.paddock.spring.boot.internal.lock.job.JobStatus;
+import dev.paddock.spring.boot.internal.lock.job.WatchedJobs;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;

@@ -9,7 +9,7 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
 
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.engine.CacheAliases;
+import dev.paddock.spring.boot.internal.cache.adopt.engine.CacheAliases;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;

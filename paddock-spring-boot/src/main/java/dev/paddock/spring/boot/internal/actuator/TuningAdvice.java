@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.actuator;
 
-import dev.paddock.internal.adopt.Protector;
+import dev.paddock.internal.cache.adopt.Protector;
 import dev.paddock.spring.boot.ProtectionMode;
 import dev.paddock.spring.boot.internal.settings.CacheOptions;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;

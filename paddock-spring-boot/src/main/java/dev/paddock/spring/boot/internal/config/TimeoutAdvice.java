@@ -5,7 +5,7 @@
 package dev.paddock.spring.boot.internal.config;
 
 import dev.paddock.spring.boot.internal.SpringInternals;
-import dev.paddock.spring.boot.internal.connection.FactoryTraits;
+import dev.paddock.spring.boot.internal.redis.FactoryTraits;
 import java.time.Duration;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.env.Environment;

@@ -4,7 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.lock;
 
-import dev.paddock.spring.boot.internal.sharing.CommitWatch;
+import dev.paddock.spring.boot.internal.lock.sharing.CommitWatch;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import org.aopalliance.intercept.MethodInterceptor;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.spring.boot.Leased;
 import dev.paddock.spring.boot.internal.Logs;
-import dev.paddock.spring.boot.internal.job.CronTasks.Schedule;
+import dev.paddock.spring.boot.internal.lock.job.CronTasks.Schedule;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;

@@ -8,7 +8,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.spring.boot.internal.lock.LeasedCall.Share;
-import dev.paddock.spring.boot.internal.sharing.SharedLease;
+import dev.paddock.spring.boot.internal.lock.sharing.SharedLease;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.LeaseLock;
 import dev.paddock.internal.async.DaemonThreads;
-import dev.paddock.internal.lease.DirectLeaseOps;
+import dev.paddock.internal.lock.DirectLeaseOps;
 import java.util.concurrent.Executor;
 
 /**

@@ -5,8 +5,8 @@
 package dev.paddock.spring.boot.internal.lock;
 
 import dev.paddock.LeaseLock;
-import dev.paddock.internal.lease.DirectLeaseOps;
-import dev.paddock.spring.boot.internal.sharing.SharedLease;
+import dev.paddock.internal.lock.DirectLeaseOps;
+import dev.paddock.spring.boot.internal.lock.sharing.SharedLease;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockConfiguration;

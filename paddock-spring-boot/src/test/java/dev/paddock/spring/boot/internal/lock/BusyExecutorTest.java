@@ -10,7 +10,7 @@ import dev.paddock.Lease;
 import dev.paddock.LeaseLock;
 import dev.paddock.LeaseOptions;
 import dev.paddock.LeaseOutcome;
-import dev.paddock.internal.lease.TickClaim;
+import dev.paddock.internal.lock.TickClaim;
 import dev.paddock.redis.internal.store.RedisLeaseStore;
 import dev.paddock.spi.Environment;
 import dev.paddock.spi.LeaseStore;
