@@ -21,11 +21,9 @@ import org.jspecify.annotations.Nullable;
 final class AsidePage<K, V> implements BulkGet.Page<K, V> {
   private final Function<K, AsideKey<V>> keyFactory;
   private final Class<?> callSite;
+  private final PageOutage outage = new PageOutage();
   private @Nullable AsideKey<V> firstKey;
   private @Nullable ObserveModeStats stats;
-
-  /** Whether a read has failed. No more are sent then, so the caller waits for one timeout. */
-  private boolean unavailable;
 
   AsidePage(Function<K, AsideKey<V>> keyFactory, Class<?> callSite) {
     this.keyFactory = keyFactory;
@@ -45,12 +43,14 @@ final class AsidePage<K, V> implements BulkGet.Page<K, V> {
       keys.forEach(key -> reads.add(new UnprotectedGet<>(key, stats).readForPage()));
       return reads;
     }
-    if (!unavailable) {
+    if (!outage.skipsReads()) {
       prefetch(keys);
     }
     for (AsideKey<V> key : keys) {
-      reads.add(new AsideRead<>(key, callSite).readForPage(unavailable));
-      unavailable |= key.foundStoreUnavailable;
+      reads.add(new AsideRead<>(key, callSite).readForPage(outage.skipsReads()));
+      if (key.foundStoreUnavailable) {
+        outage.onReadFailed();
+      }
     }
     return reads;
   }
@@ -72,7 +72,7 @@ final class AsidePage<K, V> implements BulkGet.Page<K, V> {
         return true;
       });
     } catch (StoreUnavailableException e) {
-      unavailable = true;
+      outage.onReadFailed();
     }
   }
 
@@ -85,5 +85,10 @@ final class AsidePage<K, V> implements BulkGet.Page<K, V> {
   @Override
   public @Nullable ObserveModeStats observeStats() {
     return stats;
+  }
+
+  @Override
+  public PageOutage outage() {
+    return outage;
   }
 }

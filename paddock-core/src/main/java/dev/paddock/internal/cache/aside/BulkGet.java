@@ -45,6 +45,8 @@ public final class BulkGet<K, V, E extends Exception> {
 
     /** Returns the counters of observe mode, or null if the last read was not measured. */
     @Nullable ObserveModeStats observeStats();
+
+    PageOutage outage();
   }
 
   /**
@@ -58,9 +60,6 @@ public final class BulkGet<K, V, E extends Exception> {
 
   /** Holds every key from the start, which keeps the caller's order. */
   private final Map<K, @Nullable V> values;
-
-  /** Whether a write has failed, so that further ones would each wait for a timeout. */
-  private volatile boolean redisIsDown;
 
   private BulkGet(
       Collection<? extends K> keys, Page<K, V> page, BulkValueLoader<K, ? extends V, E> loader) {
@@ -174,7 +173,7 @@ public final class BulkGet<K, V, E extends Exception> {
       if (started.size() == maxConcurrent) {
         started.remove().join();
       }
-      if (!redisIsDown) {
+      if (!page.outage().skipsWrites()) {
         started.add(requireNonNull(storers.get(key)).store(value).thenAccept(this::afterStore));
       }
     });
@@ -183,7 +182,7 @@ public final class BulkGet<K, V, E extends Exception> {
 
   private void afterStore(boolean redisIsUp) {
     if (!redisIsUp) {
-      redisIsDown = true;
+      page.outage().onWriteFailed();
     }
   }
 

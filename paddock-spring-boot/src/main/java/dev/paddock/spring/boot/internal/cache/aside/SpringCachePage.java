@@ -15,6 +15,7 @@ import dev.paddock.internal.cache.adopt.miss.ActiveLoad;
 import dev.paddock.internal.cache.aside.AsideKey;
 import dev.paddock.internal.cache.aside.BulkGet;
 import dev.paddock.internal.cache.aside.KeyRead;
+import dev.paddock.internal.cache.aside.PageOutage;
 import dev.paddock.internal.cache.aside.SerializationWarning;
 import dev.paddock.spi.StoreKey;
 import dev.paddock.spring.boot.internal.cache.adopt.AdoptedWriter;
@@ -63,19 +64,10 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
   private final Class<?> callSite;
   private final Supplier<CallTrace> traceSupplier;
   private final Supplier<CacheErrorHandler> errorHandler;
+  private final PageOutage outage = new PageOutage();
   private @Nullable Caller caller;
   private @Nullable ObserveModeStats observeStats;
   private @Nullable Boolean storesNulls;
-
-  /** Whether a read has failed. No more are sent then, so the caller waits for one timeout. */
-  private boolean readFailed;
-
-  private volatile boolean putFailed;
-
-  /**
-   * Whether the handler has ignored an outage of an unprotected cache, which is then left alone.
-   */
-  private boolean bypassesCache;
 
   SpringCachePage(
       Cache cache,
@@ -92,7 +84,8 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
   public List<KeyRead<Object>> read(List<K> keys) {
     // Describe the caller anew, because each chunk may wait, and may leave puts for a commit.
     caller = null;
-    RedisCacheFormat format = keys.size() == 1 || readFailed ? null : RedisCacheFormat.of(cache);
+    RedisCacheFormat format =
+        keys.size() == 1 || outage.skipsReads() ? null : RedisCacheFormat.of(cache);
     List<@Nullable Reply> replies = format == null ? null : readTogether(keys, format);
     List<KeyRead<Object>> reads = new ArrayList<>(keys.size());
     for (int i = 0; i < keys.size(); i++) {
@@ -135,24 +128,24 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
     if (Thread.currentThread().isInterrupted()) {
       throw failure;
     }
-    readFailed = true;
+    outage.onReadFailed();
   }
 
   private KeyRead<Object> readAlone(K key) {
-    if (bypassesCache) {
+    if (outage.bypassesCache()) {
       return new KeyRead.Unprotected<>(_ -> {});
     }
     ReadObserver observer = new ReadObserver(cache, key);
-    observer.ignoreErrors(readFailed);
+    observer.ignoreErrors(outage.skipsReads());
     ValueWrapper hit = null;
     try {
       hit = observer.<@Nullable ValueWrapper>observe(() -> cache.get(key));
     } catch (DataAccessException e) {
       if (RedisError.of(e) == RedisError.WRONG_TYPE) {
         handleWrongType(key, observer.reply(), e);
-      } else if (readFailed || !observer.reachedWriter()) {
+      } else if (outage.skipsReads() || !observer.reachedWriter()) {
         errorHandler.get().handleCacheGetError(e, cache, key);
-        bypassesCache = Outages.isOutage(e);
+        bypassCacheIfOutage(e);
       } else {
         onReadFailed(e);
         return readAlone(key);
@@ -196,14 +189,13 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
     ActiveLoad parent = ActiveLoad.current();
     if (!reply.allowsSharedLoad()) {
       UnsharedEntry entry = new UnsharedEntry(reply.writerKey().cache().protector(), false);
-      return newLoad(key, entry).toKeyRead(() -> entry.newClaimLoop(claimant, parent), () -> true);
+      return newLoad(key, entry).toKeyRead(() -> entry.newClaimLoop(claimant, parent));
     }
     ClaimableEntry entry =
         reply.writerKey().writer().allowsDirectAccess()
             ? newAdoptedEntry(key, reply, hit, decoder)
             : new CustomWriterEntry(reply, WriteTiming.of(cache), decoder);
-    return newLoad(key, entry)
-        .toKeyRead(() -> entry.newClaimLoop(claimant, parent), () -> !putFailed);
+    return newLoad(key, entry).toKeyRead(() -> entry.newClaimLoop(claimant, parent));
   }
 
   private boolean isRefreshDue(Reply hit) {
@@ -273,7 +265,7 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
       putIfCacheable(key, value);
     } catch (DataAccessException e) {
       ExpectedPut.onPutFailed();
-      putFailed = true;
+      outage.onWriteFailed();
     } catch (RuntimeException e) {
       ExpectedPut.onPutFailed();
       errorHandler.get().handleCachePutError(e, cache, key, value);
@@ -281,14 +273,20 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
   }
 
   private void putUnprotected(K key, @Nullable Object value) {
-    if (bypassesCache) {
+    if (outage.bypassesCache()) {
       return;
     }
     try {
       putIfCacheable(key, value);
     } catch (RuntimeException e) {
       errorHandler.get().handleCachePutError(e, cache, key, value);
-      bypassesCache = Outages.isOutage(e);
+      bypassCacheIfOutage(e);
+    }
+  }
+
+  private void bypassCacheIfOutage(RuntimeException ignoredByHandler) {
+    if (Outages.isOutage(ignoredByHandler)) {
+      outage.onUnprotectedCacheFailed();
     }
   }
 
@@ -313,5 +311,10 @@ final class SpringCachePage<K> implements BulkGet.Page<K, Object> {
   @Override
   public @Nullable ObserveModeStats observeStats() {
     return observeStats;
+  }
+
+  @Override
+  public PageOutage outage() {
+    return outage;
   }
 }

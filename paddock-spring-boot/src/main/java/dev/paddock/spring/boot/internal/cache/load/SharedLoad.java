@@ -15,7 +15,6 @@ import dev.paddock.spring.boot.internal.context.CallerScope;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -119,9 +118,8 @@ public final class SharedLoad {
    * Like {@link #getOrLoad}, but leaves the load to a bulk read.
    *
    * @param loop prepares the entry's claims
-   * @param isRedisUp tells whether the put has found Redis available
    */
-  public KeyRead<Object> toKeyRead(Supplier<ClaimLoop<Object>> loop, BooleanSupplier isRedisUp) {
+  public KeyRead<Object> toKeyRead(Supplier<ClaimLoop<Object>> loop) {
     if (ActiveLoad.findEnclosingLoad(entry.id(), enclosingLoad) != null
         || ActiveLoad.skipsProtection(entry.protector())) {
       return new KeyRead.Unprotected<>(this::storeWithoutLease);
@@ -132,7 +130,7 @@ public final class SharedLoad {
           ProtectedEntry.ResultStorer storer = newResultStorer(load);
           return value ->
               finishAndStore(load, storer, value, false)
-                  .thenApply(_ -> isRedisUp.getAsBoolean() && !load.hasFillFailed())
+                  .thenApply(_ -> !load.hasFillFailed())
                   .toCompletableFuture();
         });
   }
