@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.cache.adopt.watch;
 
+import dev.paddock.redis.lettuce.internal.ReplyGuards;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.SpringInternals.FieldReference;
@@ -24,10 +25,11 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.Ordered;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 /**
  * Listens to the client of each connection factory bean, before other post-processors can wrap it.
- * The bean stays the same object.
+ * A Lettuce client also gets its {@link ReplyGuards} here. The bean stays the same object.
  */
 public final class ClientWatcher implements BeanPostProcessor, PriorityOrdered, SmartLifecycle {
   private static final Log log = Logs.of(ClientWatcher.class);
@@ -104,9 +106,11 @@ public final class ClientWatcher implements BeanPostProcessor, PriorityOrdered, 
       return true;
     }
     try {
-      return isLettuce
-          ? LettuceTap.attach(factory, listener)
-          : JedisPoolTap.attach(factory, listener);
+      if (!isLettuce) {
+        return JedisPoolTap.attach(factory, listener);
+      }
+      ReplyGuards.install(((LettuceConnectionFactory) factory).getRequiredNativeClient());
+      return LettuceTap.attach(factory, listener);
     } catch (IllegalAccessException | RuntimeException | LinkageError e) {
       log.debug("Cannot watch the client of a connection factory", e);
       return false;

@@ -6,7 +6,6 @@ package dev.paddock.spring.boot.internal.cache.adopt.watch;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import dev.paddock.redis.lettuce.internal.ReplyGuards;
 import dev.paddock.spring.boot.internal.Logs;
 import dev.paddock.spring.boot.internal.SpringInternals;
 import dev.paddock.spring.boot.internal.redis.FactoryTraits;
@@ -66,13 +65,12 @@ record LettuceTap(BiConsumer<WatchedCommand, List<String>> listener)
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   /**
-   * Taps the present and future connections of a started factory, and gives them {@link
-   * ReplyGuards}. Calling it again changes nothing. Returns false if they are out of reach.
+   * Taps the present and future connections of a started factory. Calling it again changes nothing.
+   * Returns false if they are out of reach.
    */
   static boolean attach(
       RedisConnectionFactory factory, BiConsumer<WatchedCommand, List<String>> listener) {
     AbstractRedisClient client = ((LettuceConnectionFactory) factory).getRequiredNativeClient();
-    ReplyGuards.install(client);
     Collection<?> resources = SpringInternals.lettuceResources(client);
     LettuceTap tap = new LettuceTap(listener);
     if (resources == null || !tap.canWrapConnectionsOf(client)) {
