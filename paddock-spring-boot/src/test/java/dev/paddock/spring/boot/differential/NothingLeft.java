@@ -80,10 +80,25 @@ final class NothingLeft implements Invariant {
         || callsOfCache(history, left)
             .anyMatch(call ->
                 call.is(Kind.DELETE)
-                    || call.is(Kind.CLEAR)
+                    || (call.is(Kind.CLEAR)
+                        && readsOfKey(history, left).anyMatch(read -> mayFindMark(read, call)))
                     || ((call.is(Kind.EVICT) || (call.stores() && call.isUndone()))
                         && left.name().endsWith(":" + call.action.redisKey()))
                     || (call.action.isWrite() && !history.modes.wasOnFor(call)));
+  }
+
+  /** Whether a read loaded while the mark of a clear lasted. A commit renews that mark. */
+  private static boolean mayFindMark(Call read, Call clear) {
+    Call last = clear.commit == null ? clear : clear.commit;
+    long startNanos = read.endNanos - read.took.toNanos();
+    return read.loaded()
+        && read.end > clear.start
+        && (read.start < last.end || startNanos - last.endNanos <= MARK_TTL.toNanos());
+  }
+
+  private static Stream<Call> readsOfKey(History history, LeaseRecord left) {
+    return history.calls.stream()
+        .filter(call -> call.is(Kind.READ) && left.name().endsWith(":" + call.action.redisKey()));
   }
 
   /**
@@ -91,11 +106,7 @@ final class NothingLeft implements Invariant {
    * call in a transaction or a fault.
    */
   private static boolean isNeedless(History history, LeaseRecord left) {
-    List<Call> reads =
-        history.calls.stream()
-            .filter(
-                call -> call.is(Kind.READ) && left.name().endsWith(":" + call.action.redisKey()))
-            .toList();
+    List<Call> reads = readsOfKey(history, left).toList();
     // Skip keys with several reads. A lease may be released in the background, so even a read that
     // started after the load may have waited for it.
     if (!history.application.healthy() || reads.size() != 1) {
