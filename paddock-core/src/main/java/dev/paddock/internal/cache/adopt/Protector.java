@@ -185,6 +185,12 @@ public interface Protector {
    */
   Set<KeyRange> clearMarksOf(KeyRange range);
 
+  /**
+   * Lists this cache in an index, for every single key that has or will have {@linkplain
+   * #clearMarksOf clear marks}. Must be called before the first claim.
+   */
+  <T> void listIn(KeyIndex<T> index, T listed);
+
   /** Returns whether this process is loading a key of a range, or is waiting for such a load. */
   boolean isLoading(KeyRange range);
 

@@ -16,6 +16,7 @@ import dev.paddock.internal.cache.adopt.Claim;
 import dev.paddock.internal.cache.adopt.ClaimBatch;
 import dev.paddock.internal.cache.adopt.Claimant;
 import dev.paddock.internal.cache.adopt.EarlyRefresher;
+import dev.paddock.internal.cache.adopt.KeyIndex;
 import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.internal.cache.adopt.ObserveModeStats;
 import dev.paddock.internal.cache.adopt.OwnEvictions;
@@ -207,6 +208,11 @@ public final class DefaultProtector<K, V> implements Protector {
   @Override
   public Set<KeyRange> clearMarksOf(KeyRange range) {
     return keyPrefixes.clearMarksOf(range);
+  }
+
+  @Override
+  public <T> void listIn(KeyIndex<T> index, T listed) {
+    keyPrefixes.listIn(index, listed);
   }
 
   @Override

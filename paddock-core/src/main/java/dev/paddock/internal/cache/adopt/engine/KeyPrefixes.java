@@ -8,10 +8,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Collections.emptySet;
 import static java.util.Collections.singleton;
 
+import dev.paddock.internal.cache.adopt.KeyIndex;
 import dev.paddock.internal.cache.adopt.KeyRange;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Consumer;
 
 /**
  * Recognizes a cache's keys by its name, or by the beginnings of the keys that it has missed.
@@ -24,6 +26,7 @@ final class KeyPrefixes {
   private final String name;
   private final String usualPrefix;
   private final Set<String> prefixes = new CopyOnWriteArraySet<>();
+  private volatile Consumer<String> indexPrefix = _ -> {};
 
   KeyPrefixes(String cacheName) {
     this.cacheName = cacheName;
@@ -32,13 +35,22 @@ final class KeyPrefixes {
     prefixes.add(usualPrefix);
   }
 
+  /** Must be called before the first miss. A prefix with the name needs no listing of its own. */
+  <T> void listIn(KeyIndex<T> index, T cache) {
+    index.addName(name, cache);
+    indexPrefix = prefix -> index.addPrefix(prefix, cache);
+  }
+
   void learn(KeyRange engineKey) {
     String key = engineKey.withSignalPrefixLike(KeyRange.ALL).text();
     int at = key.indexOf(name);
     int end = at < 0 ? endOfConstantPart(key) : at + name.length();
     String prefix = key.substring(0, key.startsWith(":", end) ? end + 1 : end);
     if (at < 0 && prefixes.stream().noneMatch(prefix::startsWith)) {
-      prefixes.add(prefixes.size() < MAX_PREFIXES ? widenToSiblings(prefix) : "");
+      String widened = prefixes.size() < MAX_PREFIXES ? widenToSiblings(prefix) : "";
+      // The index comes first, because another thread that finds the prefix known starts its load.
+      indexPrefix.accept(widened);
+      prefixes.add(widened);
     } else if (at >= 0 && prefixes.size() < MAX_PREFIXES) {
       prefixes.add(prefix);
     }

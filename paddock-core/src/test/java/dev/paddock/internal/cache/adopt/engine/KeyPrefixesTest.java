@@ -4,9 +4,16 @@
  */
 package dev.paddock.internal.cache.adopt.engine;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.paddock.internal.cache.adopt.KeyIndex;
 import dev.paddock.internal.cache.adopt.KeyRange;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -100,6 +107,51 @@ final class KeyPrefixesTest {
     assertThat(prefixes.clearMarksOf(range("a:*"))).containsExactly(markOf("a:users::1"));
     assertThat(prefixes.clearMarksOf(range("*")))
         .containsOnly(markOf("users::1"), markOf("a:users::1"), markOf("b:users::1"));
+  }
+
+  @Test
+  void index_findsEveryCacheThatHasMarksForAKey() {
+    SplittableRandom random = new SplittableRandom(1);
+    List<String> parts = List.of("a", "b", "ab", "7", ":", "::", "-", "x".repeat(70));
+    Supplier<String> text =
+        () ->
+            random.ints(random.nextInt(7), 0, parts.size()).mapToObj(parts::get).collect(joining());
+    int matches = 0;
+    for (int round = 0; round < 200; round++) {
+      KeyIndex<KeyPrefixes> index = new KeyIndex<>();
+      List<KeyPrefixes> caches = Stream.generate(text).limit(4).map(KeyPrefixes::new).toList();
+      caches.forEach(cache -> cache.listIn(index, cache));
+      for (int step = 0; step < 20; step++) {
+        caches.get(random.nextInt(caches.size())).learn(range(text.get()));
+        String key = text.get();
+        List<KeyPrefixes> found = new ArrayList<>();
+        index.find(key, found);
+        for (KeyPrefixes cache : caches) {
+          if (!cache.clearMarksOf(range(key)).isEmpty()) {
+            assertThat(found).as(key).contains(cache);
+            matches++;
+          }
+        }
+      }
+    }
+
+    assertThat(matches).isGreaterThan(1_000);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"session:42, ''", "app:cache7::1, 7", "shop:item7:1, 7", "shop:item7, ''"})
+  void index_leavesOutTheOtherCaches(String key, String expected) {
+    KeyIndex<String> index = new KeyIndex<>();
+    for (int i = 0; i < 100; i++) {
+      KeyPrefixes cache = new KeyPrefixes("cache" + i);
+      cache.listIn(index, String.valueOf(i));
+      cache.learn(range("shop:item" + i + ":1"));
+    }
+    List<String> found = new ArrayList<>();
+
+    index.find(key, found);
+
+    assertThat(String.join(" ", found)).isEqualTo(expected);
   }
 
   @Test

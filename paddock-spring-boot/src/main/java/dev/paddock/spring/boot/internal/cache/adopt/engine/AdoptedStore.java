@@ -7,6 +7,8 @@ package dev.paddock.spring.boot.internal.cache.adopt.engine;
 import dev.paddock.ConfirmLoads;
 import dev.paddock.Paddock;
 import dev.paddock.internal.OptionWording;
+import dev.paddock.internal.cache.adopt.KeyIndex;
+import dev.paddock.internal.cache.adopt.KeyRange;
 import dev.paddock.internal.cache.adopt.RawValues;
 import dev.paddock.internal.cache.outbox.Invalidators;
 import dev.paddock.internal.cache.protocol.LazyStoreFactory;
@@ -23,6 +25,9 @@ import dev.paddock.spring.boot.internal.settings.InvalidPropertyException;
 import dev.paddock.spring.boot.internal.settings.LoadLimits;
 import dev.paddock.spring.boot.internal.settings.PaddockProperties;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -63,6 +68,7 @@ public final class AdoptedStore {
   private final Map<String, Optional<AdoptedCache>> cacheAsides = new ConcurrentHashMap<>();
   private final Map<String, Optional<AdoptedCache>> allCachesByName = new ConcurrentHashMap<>();
   private final Map<String, Set<CacheUsage>> usagesByCache = new ConcurrentHashMap<>();
+  private final KeyIndex<AdoptedCache> keyIndex = new KeyIndex<>();
   private final LazyStoreFactory storeFactory;
   private final Paddock paddock;
   private final NearCaches nearCaches;
@@ -220,6 +226,19 @@ public final class AdoptedStore {
     return allCachesByName.values().stream().flatMap(Optional::stream);
   }
 
+  /** Returns the caches whose keys the ranges may name, and perhaps some others. */
+  public Collection<AdoptedCache> cachesThatMayOwn(List<KeyRange> ranges) {
+    Set<AdoptedCache> found = new LinkedHashSet<>();
+    for (KeyRange range : ranges) {
+      if (range.isPattern()) {
+        caches().forEach(found::add);
+      } else {
+        keyIndex.find(range.text(), found);
+      }
+    }
+    return found;
+  }
+
   /** Returns the adopted cache with this name, or null if Paddock must leave that cache alone. */
   public @Nullable AdoptedCache getOrOpenAdopted(String name) {
     return withName(
@@ -340,6 +359,7 @@ public final class AdoptedStore {
         cache.protector().reserveDbConnectionPermits();
       }
       protectionSwitch.registerEngine(this, name, cache.protector());
+      cache.protector().listIn(keyIndex, cache);
       return Optional.of(cache);
     } catch (RuntimeException e) {
       log.warn(

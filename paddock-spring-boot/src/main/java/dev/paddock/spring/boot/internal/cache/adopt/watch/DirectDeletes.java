@@ -65,7 +65,7 @@ final class DirectDeletes {
     List<KeyRange> samples = isBulk ? onePerPrefix(ranges) : ranges;
     for (AdoptedStore store : all) {
       boolean concerned = false;
-      for (AdoptedCache cache : store.caches().toList()) {
+      for (AdoptedCache cache : store.cachesThatMayOwn(ranges)) {
         boolean needsLoading = isBulk && store.prefixKindOf(cache) == KeyPrefixKinds.Kind.NONE;
         List<KeyRange> tested = needsLoading ? withLoadingKeys(samples, ranges, cache) : samples;
         concerned |= passToCache(all, store, cache, tested, deletes && !isBulk);
