@@ -205,7 +205,7 @@ public final class MultiTypeCodec implements Codec<Object> {
   Object copy(Object value) {
     try {
       return usesBuiltInCodecs()
-          ? TreeReader.read(TreeWriter.write(value, allowedClasses::allow), allowedClasses)
+          ? TreeReader.copy(TreeWriter.write(value, allowedClasses::allow), allowedClasses)
           : encodeAndVerify(value).copy;
     } catch (RuntimeException | LinkageError e) {
       return value;
@@ -268,7 +268,7 @@ public final class MultiTypeCodec implements Codec<Object> {
       if (!encoding.declaredBy.isEmpty() || BASIC_TYPES.contains(encoding.rawClass)) {
         // Encode a copy, because Jackson calls getters, which could change the caller's object.
         Encoded encoded =
-            encoding.tryEncode(TreeReader.read(tree.nodes(), allowedClasses), isExact);
+            encoding.tryEncode(TreeReader.copy(tree.nodes(), allowedClasses), isExact);
         if (encoded != null && containsAllFieldNames(encoded.payload, tree)) {
           return encoded;
         }

@@ -22,6 +22,7 @@ import java.math.BigDecimal;
 import java.sql.Timestamp;
 import java.time.DayOfWeek;
 import java.time.Instant;
+import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
@@ -241,6 +242,14 @@ final class MultiTypeCodecTest {
     descending.add("only");
 
     assertThat(instance(Ranking.class).snapshot(descending)).isNull();
+  }
+
+  @Test
+  void immutableValue_whoseTextCannotBeParsed_isNotStored() {
+    // The JDK prints this year without the sign that its parser demands.
+    List<Object> months = new ArrayList<>(List.of(YearMonth.of(10_000, 1)));
+
+    assertThat(instance(Object.class).snapshot(months)).isNull();
   }
 
   @TestFactory

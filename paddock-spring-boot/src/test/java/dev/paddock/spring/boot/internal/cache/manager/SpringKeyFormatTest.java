@@ -106,6 +106,21 @@ final class SpringKeyFormatTest {
     }
   }
 
+  static final class Query {
+    final long page = 7;
+    final LocalDate day = LocalDate.of(2026, 1, 2);
+    final String author = "ann";
+  }
+
+  @Test
+  void keyWithoutToString_keepsTheTextUnderWhichItIsStored() {
+    assertThat(text(new Query()))
+        .isEqualTo(
+            "\\\\list(\\list(object,"
+                + Query.class.getName()
+                + ",\\map(author,ann,day,\\list(LocalDate,2026-01-02),page,\\list(Long,7)),\\0,\\0))");
+  }
+
   @Test
   void keyWithoutAStableToString_isRejectedWithAdvice() {
     assertThatThrownBy(() -> text(new Object()))

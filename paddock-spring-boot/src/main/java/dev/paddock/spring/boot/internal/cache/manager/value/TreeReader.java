@@ -10,6 +10,7 @@ import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.util.AbstractMap;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,19 +23,30 @@ import org.springframework.util.ReflectionUtils;
 /** Rebuilds a value from the tree of {@link TreeWriter}. A malformed tree throws. */
 public final class TreeReader {
   private final AllowedClasses classes;
+  private final boolean sharesImmutables;
   private final List<@Nullable Object> objectsById = new ArrayList<>();
   private final BitSet fullyReadIds = new BitSet();
   private final BitSet idsInCycle = new BitSet();
   private final List<Runnable> deferredAdditions = new ArrayList<>();
 
-  private TreeReader(AllowedClasses classes) {
+  private TreeReader(AllowedClasses classes, boolean sharesImmutables) {
     this.classes = classes;
+    this.sharesImmutables = sharesImmutables;
   }
 
+  /** Parses the text of every scalar, as a process that finds the tree stored would. */
   public static Object read(List<?> tree, AllowedClasses classes) {
-    TreeReader reader = new TreeReader(classes);
-    Object value = requireNonNull(reader.readNode(tree.get(0)));
-    reader.deferredAdditions.forEach(Runnable::run);
+    return new TreeReader(classes, false).readRoot(tree);
+  }
+
+  /** Like {@link #read}, but quicker, because the copy shares the original's immutable scalars. */
+  public static Object copy(List<?> tree, AllowedClasses classes) {
+    return new TreeReader(classes, true).readRoot(tree);
+  }
+
+  private Object readRoot(List<?> tree) {
+    Object value = requireNonNull(readNode(tree.get(0)));
+    deferredAdditions.forEach(Runnable::run);
     return value;
   }
 
@@ -44,6 +56,9 @@ public final class TreeReader {
         || node instanceof Boolean
         || node instanceof Integer) {
       return node;
+    }
+    if (sharesImmutables && node instanceof ScalarNode scalar) {
+      return scalar.value;
     }
     List<?> parts = (List<?>) node;
     String tag = (String) parts.get(0);
@@ -139,28 +154,41 @@ public final class TreeReader {
   private Object readInstance(int id, Class<?> type, List<?> parts) {
     ClassLayout layout = ClassLayout.of(type);
     Map<?, ?> stored = (Map<?, ?>) parts.get(2);
-    if (!stored.keySet().containsAll(layout.fields.keySet())) {
+    FieldNodes inOrder = stored instanceof FieldNodes own && own.layout.equals(layout) ? own : null;
+    if (inOrder == null && !stored.keySet().containsAll(layout.fields.keySet())) {
       throw new UnsupportedValueException(type, "has fields that the stored value lacks");
     }
     Object instance = type.isRecord() ? null : layout.instantiate();
     objectsById.set(id, instance);
-    // Also read the stored fields that the class lacks. A "ref" node identifies an object by its
-    // position in the tree, so skipping an object would shift all later positions.
-    Map<Object, @Nullable Object> fields = new HashMap<>();
-    stored.forEach((name, node) -> fields.put(name, readNode(node)));
+    @Nullable Object[] values = inOrder == null ? readByName(layout, stored) : readInOrder(inOrder);
     if (instance == null) {
-      instance = layout.instantiate(layout.fields.keySet().stream().map(fields::get).toArray());
+      instance = layout.instantiate(values);
     } else {
       if (layout.superclassKind != null) {
         (instance instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) instance).clear();
         addItemsOrDefer(instance, (List<?>) parts.get(3));
       }
-      for (Map.Entry<String, Field> field : layout.fields.entrySet()) {
-        ReflectionUtils.setField(field.getValue(), instance, fields.get(field.getKey()));
+      int next = 0;
+      for (Field field : layout.fields.values()) {
+        ReflectionUtils.setField(field, instance, values[next++]);
       }
     }
     Field field = layout.singletonFields.get((String) parts.get(4));
     Object constant = field == null ? null : ReflectionUtils.getField(field, null);
     return constant != null && TreeWriter.sameContent(constant, instance) ? constant : instance;
+  }
+
+  private @Nullable Object[] readInOrder(FieldNodes fields) {
+    @Nullable Object[] values = new @Nullable Object[fields.nodes.length];
+    Arrays.setAll(values, i -> readNode(fields.nodes[i]));
+    return values;
+  }
+
+  private @Nullable Object[] readByName(ClassLayout layout, Map<?, ?> stored) {
+    // Also read the stored fields that the class lacks. A "ref" node identifies an object by its
+    // position in the tree, so skipping an object would shift all later positions.
+    Map<Object, @Nullable Object> values = new HashMap<>();
+    stored.forEach((name, node) -> values.put(name, readNode(node)));
+    return layout.fields.keySet().stream().map(values::get).toArray();
   }
 }

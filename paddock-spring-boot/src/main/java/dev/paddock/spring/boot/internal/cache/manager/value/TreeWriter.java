@@ -4,6 +4,7 @@
  */
 package dev.paddock.spring.boot.internal.cache.manager.value;
 
+import dev.paddock.spring.boot.internal.cache.ImmutableValues;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -13,7 +14,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Hashtable;
 import java.util.IdentityHashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -67,7 +67,7 @@ public final class TreeWriter {
       boolean hasReferences,
       boolean hasCollectionSubclass) {}
 
-  private final Set<ClassLayout> storedLayouts = new HashSet<>();
+  private final Set<ClassLayout> layouts = new HashSet<>();
   private final IdentityHashMap<Object, Integer> ids = new IdentityHashMap<>();
   private final Consumer<Class<?>> classListener;
   private final Purpose purpose;
@@ -90,7 +90,7 @@ public final class TreeWriter {
     List<@Nullable Object> nodes = list(writer.writeNode(value));
     Set<String> fieldNames = new HashSet<>();
     boolean hasCollectionSubclass = false;
-    for (ClassLayout layout : writer.storedLayouts) {
+    for (ClassLayout layout : writer.layouts) {
       fieldNames.addAll(layout.fields.keySet());
       hasCollectionSubclass |= layout.superclassKind != null;
     }
@@ -113,7 +113,9 @@ public final class TreeWriter {
     }
     ScalarType scalar = ScalarType.of(value);
     if (scalar != null) {
-      return list(scalar.name(), scalar.format().apply(value));
+      return ImmutableValues.isImmutable(value)
+          ? new ScalarNode(scalar, value)
+          : list(scalar.name(), scalar.format().apply(value));
     }
     if (value instanceof Enum<?> constant) {
       return list("enum", reportClassAndGetName(constant.getDeclaringClass()), constant.name());
@@ -169,20 +171,25 @@ public final class TreeWriter {
     ClassLayout layout = ClassLayout.of(value.getClass());
     if (purpose == Purpose.STORAGE) {
       layout.rejectTransientData(value);
-      storedLayouts.add(layout);
     }
-    String type = reportClassAndGetName(value.getClass());
+    if (layouts.add(layout)) {
+      classListener.accept(value.getClass());
+    }
+    String type = value.getClass().getName();
     if (type.startsWith("kotlin.") && type.endsWith("LazyImpl")) {
       // Evaluate a Kotlin lazy property, so that its value is stored instead of its lambda.
       Method getter = ClassUtils.getMethod(value.getClass(), "getValue");
       ReflectionUtils.makeAccessible(getter);
       ReflectionUtils.invokeMethod(getter, value);
     }
-    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-    layout.fields.forEach(
-        (name, field) -> fields.put(name, writeNode(ReflectionUtils.getField(field, value))));
+    @Nullable Object[] nodes = new @Nullable Object[layout.fields.size()];
+    int next = 0;
+    for (Field field : layout.fields.values()) {
+      nodes[next++] = writeNode(ReflectionUtils.getField(field, value));
+    }
+    Object fields = new FieldNodes(layout, nodes);
     if (forComparison() && layout.superclassKind != null) {
-      fields.put("", writeNode(layout.superclassKind.constructorArgument(value)));
+      fields = list(fields, writeNode(layout.superclassKind.constructorArgument(value)));
     }
     Object items = layout.superclassKind == null ? null : writeItems(value);
     return list(
