@@ -56,7 +56,7 @@ public final class Libraries {
       testbed.log("  hits");
       libraries.measureHits(worker);
       testbed.log("  near hits");
-      libraries.measureNearHits(worker);
+      libraries.measureNearHits();
       libraries.measureLostInvalidations(worker);
     }
     return libraries.lines;
@@ -203,16 +203,21 @@ public final class Libraries {
         compareHits(worker, Contender.PADDOCK, LibraryMetric.REDIS_LIBRARIES, THREADS, rounds));
   }
 
-  private void measureNearHits(WorkerProcess worker) throws InterruptedException {
+  /**
+   * Gives each library a new JVM. A near hit is so short that its cost depends on what else the JIT
+   * compiler has seen. JetCache, for example, calls the same method of Caffeine's as Paddock does.
+   */
+  private void measureNearHits() throws IOException, InterruptedException {
     int rounds = scale.samples() * scale.libraryRounds();
-    add(
-        LibraryMetric.NEAR_1,
-        compareHits(
-            worker, Contender.PADDOCK_NEAR, LibraryMetric.LOCAL_CACHE_LIBRARIES, 1, rounds));
-    add(
-        LibraryMetric.NEAR_16,
-        compareHits(
-            worker, Contender.PADDOCK_NEAR, LibraryMetric.LOCAL_CACHE_LIBRARIES, THREADS, rounds));
+    for (Contender library : LibraryMetric.LOCAL_CACHE_LIBRARIES) {
+      try (WorkerProcess worker = testbed.startWorker()) {
+        List<Contender> alone = List.of(library);
+        add(LibraryMetric.NEAR_1, compareHits(worker, Contender.PADDOCK_NEAR, alone, 1, rounds));
+        add(
+            LibraryMetric.NEAR_16,
+            compareHits(worker, Contender.PADDOCK_NEAR, alone, THREADS, rounds));
+      }
+    }
   }
 
   private PairsByLibrary compareHits(
