@@ -317,7 +317,7 @@ final class ArchitectureTest {
         .definedBy(base + ".cache.entry")
         .layer("store")
         .definedBy(base + ".cache.store")
-        .layer("lease")
+        .layer("lock")
         .definedBy(base + ".lock..")
         .layer("base")
         .definedBy(
@@ -329,7 +329,7 @@ final class ArchitectureTest {
             base + ".cache.protocol")
         .whereLayer("cache")
         .mayNotBeAccessedByAnyLayer()
-        .whereLayer("lease")
+        .whereLayer("lock")
         .mayNotBeAccessedByAnyLayer()
         .whereLayer("adopt")
         .mayOnlyBeAccessedByLayers("cache")

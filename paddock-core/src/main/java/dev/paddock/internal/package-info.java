@@ -9,7 +9,7 @@
  *   <li>{@code SystemEnvironment} supplies real clocks and threads.
  * </ul>
  *
- * <p>The packages below this one are layers, in the order that ARCHITECTURE.md gives.
+ * <p>The cache engine is in {@code cache}, and the lock engine in {@code lock}.
  */
 @NullMarked
 package dev.paddock.internal;

@@ -13,6 +13,8 @@
  *   <li>{@code StoreCacheAside} is cache-aside in plain Java, and {@code EngineInvalidator}
  *       delivers the outbox's rows.
  * </ul>
+ *
+ * <p>The packages below this one are layers, in the order that ARCHITECTURE.md gives.
  */
 @NullMarked
 package dev.paddock.internal.cache;

@@ -9,7 +9,9 @@
  * use optional libraries, and are loaded only for asynchronous methods and suspend functions.
  * {@code FatalErrors} brings such code's fatal errors back to the caller.
  *
- * <p>{@code DatabaseResources} finds the caller's JDBC connections and JPA sessions.
+ * <p>{@code CurrentTransaction} describes the caller's transaction, and {@code DatabaseResources}
+ * finds its JDBC connections and JPA sessions. {@code WriteIntent} and {@code ScopedThreadLocal}
+ * carry a call past the application's cache decorators.
  */
 @NullMarked
 package dev.paddock.spring.boot.internal.context;

@@ -12,8 +12,6 @@
  *       what a thread has just evicted.
  *   <li>Caches reach the outbox through {@code OutboxRecorder}, {@code OutboxDeliveries} and {@code
  *       ChangeCheck}.
- *   <li>{@code WriteIntent} and {@code ScopedThreadLocal} carry a call past the application's cache
- *       decorators.
  * </ul>
  */
 @NullMarked
