@@ -25,6 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Compares Paddock with plain caching for callers that have a time limit. A change to the rules for
  * waiting must improve the recorded table without making any cell worse.
+ *
+ * <p>The table judges such changes because a rule that helps in one scenario often does harm in
+ * another. A second load helps if the first is stuck, but only burdens a source that is slow, and
+ * Paddock cannot tell these cases apart.
  */
 final class TimeLimitTableTest {
   private static final Path RECORDED = Path.of("src/test/resources/time-limits.txt");

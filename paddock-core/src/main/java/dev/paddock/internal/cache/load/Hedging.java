@@ -33,6 +33,10 @@ import org.jspecify.annotations.Nullable;
  * treats the earlier load as if its lease had expired. Either load may end first, so the waiters
  * move to another flight, which watches the store for the first value. This flight remembers these
  * <em>former</em> waiters, and can give them its result even if the fill fails.
+ *
+ * <p>The store records when a load began, so all processes agree on when it is overdue. If each
+ * process timed the load by itself, each would start its own hedge against a source that is already
+ * slow.
  */
 final class Hedging<K, V> {
   /** A lease request's encoded {@link LoadStatus}, and the lease that it takes over, if any. */

@@ -22,6 +22,14 @@ import org.jspecify.annotations.Nullable;
  * timestamp, so a process learns their expiry from its own fills and from the store's replies. The
  * store grants a refresh only if the value has the expiry that the request names. A value that was
  * just put or refreshed has a new expiry, so it is left alone, whatever its TTL. Thread-safe.
+ *
+ * <p>Asking for the TTL at every hit would double the number of commands, whereas a wrong
+ * expectation costs only one. A refresh needs no random start, as in XFetch, because the store
+ * already lets only one process reload the key.
+ *
+ * <p>A value that is close to its expiry when a process first sees it may come from a transaction
+ * that has not committed yet. Its refresh is delayed, because it would read the old row and
+ * overwrite the new value.
  */
 final class RefreshSchedule {
   private static final long SECOND_NANOS = 1_000_000_000L;
