@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>ZooKeeper and etcd often keep a lock through an outage that is too long for its holder to be
  * sure of that, and Redis remembers the holder. Without further renewals, they would free the lock
  * in the middle of the work.
+ *
+ * <p>The price is that a job that hangs keeps its lock until the time limit for renewals has
+ * passed. Paddock therefore logs a warning when it keeps a lost lock.
  */
 final class RenewalAfterLoss {
   private final LeaseEngine engine;

@@ -19,6 +19,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Obtains the leases for one call of a method with {@code eachKey}: all of them, or none. Every
  * caller takes its locks one by one in the same order, so no two of them wait for each other.
+ *
+ * <p>Each key has an ordinary lock, which works on every store and across the shards of a Cluster.
+ * A call keeps the locks that it has while it waits for the next one, and so keeps others from
+ * them. If it gave them back at each conflict instead, a stream of small calls could keep a large
+ * one out forever.
+ *
+ * <p>The attribute is not called {@code keys}, because in Lock4j that attribute combines its values
+ * into one lock. A collection parameter as {@code key} is refused for a similar reason: it reads
+ * like a lock for each element, but would let two bookings of the same seat overlap.
  */
 final class EachKeyStarter {
   /** The wait once the time is up. A wait of zero would retry a failing store for ten seconds. */

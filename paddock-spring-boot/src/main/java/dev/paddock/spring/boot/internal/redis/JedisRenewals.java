@@ -48,6 +48,9 @@ import redis.clients.jedis.providers.ClusterConnectionProvider;
  * <p>Each renewal looks up the pool that the application would use now, and so follows a failover
  * or a refresh of the factory. That pool's object factory opens the connections. A thread uses one
  * connection at a time, so the number of threads limits the connections to each server.
+ *
+ * <p>Taking and releasing a lock always use the pool, because a delay there cannot create a second
+ * holder. Renewals wait for the pool too if the application wraps Jedis in a class that hides it.
  */
 final class JedisRenewals {
   private static final int THREADS = 4;

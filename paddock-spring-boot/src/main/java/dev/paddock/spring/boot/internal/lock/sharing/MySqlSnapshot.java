@@ -25,6 +25,13 @@ import org.springframework.util.ReflectionUtils;
  * <p>The server's replies carry an "in transaction" flag, which is set once the transaction has
  * used a table. This class reads the driver's copy of it, because a firewall or a proxy may object
  * to a statement that would ask the server. A connection of any other driver is not checked.
+ *
+ * <p>Reflection keeps both drivers, which are under the GPL and the LGPL, out of the published POM.
+ * The getters are the drivers' internals, so {@code LeasedSnapshotIT} runs both.
+ *
+ * <p>A wrapper that cannot be unwrapped is not checked either. Connector/J loses the flag directly
+ * after {@code isValid()} or a failed first read, and MariaDB's driver gets it only at the end of a
+ * streamed result.
  */
 final class MySqlSnapshot {
   /** The flag's bit in the status of the MySQL protocol. */
