@@ -279,7 +279,7 @@ run_quick() {
     record_skip "${late_modules//,/, }" "left to ./paddock test --ci"
     record_skip "$full_only_module" "left to ./paddock test --full"
     # The lanes keep the cores busy, and each further JVM would load the same classes again.
-    runner=(verify_in_lanes "$late_modules,$full_only_module" -DforkCount=1)
+    runner=(verify_in_lanes "$late_modules,$full_only_module" -DforkCount=1 -Dpaddock.tier=quick)
   fi
   step "Unit tests and embedded servers" "${runner[@]}" "${options[@]}"
 }
@@ -373,6 +373,10 @@ export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=400m ${MAVE
 [[ "$MAVEN_OPTS ${JAVA_TOOL_OPTIONS:-}" == *+Use*GC* ]] || MAVEN_OPTS+=" -XX:+UseParallelGC"
 # Kotlin's compiler sets these itself, but they can get lost while other modules build beside it.
 MAVEN_OPTS+=" -Didea.plugins.compatible.build=999.SNAPSHOT -Didea.ignore.disabled.plugins=true"
+# Huge pages save a JVM some CPU, but this kind of Linux grants them only on request.
+if grep -qsF '[madvise]' /sys/kernel/mm/transparent_hugepage/enabled; then
+  MAVEN_OPTS+=" -XX:+UseTransparentHugePages -Dtest.memory.args=-XX:+UseTransparentHugePages"
+fi
 scratch=$(mktemp -d)
 log=$home/target/test-$tier.log
 step_log=$scratch/step.log

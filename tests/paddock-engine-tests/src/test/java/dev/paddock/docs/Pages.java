@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.WeakHashMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -24,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /** A minimal Markdown parser for the documentation checks. */
 final class Pages {
+  /** Each block is looked for in a thousand sources. */
+  private static final Map<String, List<String>> CODE_BY_SOURCE =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
   private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
   private static final Pattern PAGE_PATH = Pattern.compile("\\bdocs/[\\w/-]+\\.md(#[\\w-]+)?");
   private static final Pattern CODE_SPAN = Pattern.compile("`[^`\n]*`");
@@ -85,15 +91,9 @@ final class Pages {
    */
   static boolean occursIn(String block, List<String> sources) {
     List<String> wanted = code(block);
-    for (String source : sources) {
-      List<String> lines = code(source);
-      for (int from = 0; from + wanted.size() <= lines.size(); from++) {
-        if (lines.subList(from, from + wanted.size()).equals(wanted)) {
-          return true;
-        }
-      }
-    }
-    return false;
+    return sources.stream()
+        .map(source -> CODE_BY_SOURCE.computeIfAbsent(source, Pages::code))
+        .anyMatch(lines -> Collections.indexOfSubList(lines, wanted) >= 0);
   }
 
   private static List<String> code(String text) {
