@@ -8,7 +8,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.paddock.cli.demo.LiveDemo;
 import dev.paddock.cli.demo.LivePlan;
@@ -20,7 +19,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
@@ -32,8 +30,6 @@ import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,135 +42,9 @@ import picocli.CommandLine;
 
 /** Runs experiments in a real browser and checks that the page matches the engine's events. */
 @Tag("ci")
-final class LabPageIT {
-  private static final Duration LIMIT = Duration.ofMinutes(3);
-  private static final String SMALL = "&pa=2&ca=5&la=300&ea=200";
-
-  private static final String RUN_A = "#side-a button.run";
-
+final class LabPageIT extends LabInBrowser {
   /** A run that takes over a minute. */
   private static final String LONG_RUN = "a=free&sa=lock&pa=2&ca=5&la=5000&ea=10000";
-
-  private static LabServer server;
-  private static Chromium browser;
-
-  @BeforeAll
-  static void start() throws Exception {
-    Path program = Chromium.find();
-    assumeTrue(
-        program != null,
-        "LEFT OUT: no chromium on the PATH, and PADDOCK_CHROMIUM names none: install chromium");
-    server = new LabServer(0);
-    browser = new Chromium(program);
-  }
-
-  @AfterAll
-  static void stop() throws Exception {
-    try {
-      if (browser != null) {
-        browser.close();
-      }
-    } finally {
-      if (server != null) {
-        server.close();
-      }
-    }
-  }
-
-  private static void open(String settings) throws Exception {
-    browser.setViewport(1280, 900, 1, false);
-    browser.open(server.uri() + "#" + settings);
-    awaitState("ready");
-  }
-
-  private static void awaitState(String state) throws Exception {
-    browser.awaitTrue("document.documentElement?.dataset.state === '" + state + "'", LIMIT);
-  }
-
-  private static String element(String selector) {
-    return "document.querySelector('" + selector + "')";
-  }
-
-  private static void click(String selector) throws Exception {
-    browser.evaluate(element(selector) + ".click()");
-  }
-
-  /** Sets a field of side A. */
-  private static void choose(String field, String value) throws Exception {
-    String control = element("#" + field + "-a");
-    browser.evaluate(control + ".value = '" + value + "'");
-    browser.evaluate(control + ".dispatchEvent(new Event('change'))");
-  }
-
-  private static void pressEnterOn(String selector) throws Exception {
-    browser.evaluate(element(selector) + ".focus()");
-    for (String type : List.of("keyDown", "keyUp")) {
-      browser.command(
-          "Input.dispatchKeyEvent",
-          Map.of("type", type, "key", "Enter", "windowsVirtualKeyCode", 13, "text", "\r"));
-    }
-  }
-
-  private static void assertFocusOn(String selector) throws Exception {
-    // The browser takes the focus from a disabled control when it next renders the page.
-    browser.evaluate("new Promise(r => requestAnimationFrame(() => requestAnimationFrame(r)))");
-    assertThat(browser.evaluate("document.activeElement === " + element(selector)))
-        .as("the focus is on " + selector)
-        .isEqualTo(true);
-  }
-
-  private static void assertInView(String selector) throws Exception {
-    assertThat(
-            browser.evaluate(
-                "(box => box.top > -1 && box.bottom < innerHeight + 1 && box.right <= innerWidth)("
-                    + element(selector)
-                    + ".getBoundingClientRect())"))
-        .as(selector + " is in view")
-        .isEqualTo(true);
-  }
-
-  private static Run runA(String settings) throws Exception {
-    open(settings);
-    return runA();
-  }
-
-  private static Run runA() throws Exception {
-    Run run = startA();
-    awaitState("done");
-    return run;
-  }
-
-  /** Presses Run A, and returns the run as soon as the server has accepted it. */
-  private static Run startA() throws Exception {
-    browser.evaluate("paddockLab.sides.a.runId = null");
-    click(RUN_A);
-    browser.awaitTrue(
-        "!!paddockLab.sides.a.runId || document.documentElement.dataset.state !== 'busy'", LIMIT);
-    String id = (String) browser.evaluate("paddockLab.sides.a.runId");
-    assertThat(id).describedAs(text("#side-a .status")).isNotNull();
-    return Objects.requireNonNull(server.findRun(Objects.requireNonNull(id)));
-  }
-
-  /** Presses Run A on a page whose runs are mocked. */
-  private static MockedLab startMockedA(String settings) throws Exception {
-    open(settings);
-    MockedLab lab = new MockedLab(browser);
-    click(RUN_A);
-    return lab;
-  }
-
-  private static String text(String selector) throws IOException, InterruptedException {
-    return String.valueOf(
-        browser.evaluate("document.querySelector('" + selector + "')?.textContent"));
-  }
-
-  /** Collects the text that is drawn from now on in the page's variable {@code written}. */
-  private static void recordCanvasText() throws IOException, InterruptedException {
-    browser.evaluate(
-        "window.written = []; const write = CanvasRenderingContext2D.prototype.fillText;"
-            + " CanvasRenderingContext2D.prototype.fillText = function (text, x, y) {"
-            + " written.push(text); write.call(this, text, x, y); }; 1");
-  }
 
   private static boolean showsPreview() throws IOException, InterruptedException {
     return Boolean.TRUE.equals(
@@ -990,9 +860,7 @@ final class LabPageIT {
   void saveButton_beforeAnyRun_savesNothingAndSaysWhy(String button) throws Exception {
     open("a=paddock-wait");
     MockedLab lab = new MockedLab(browser);
-    browser.evaluate(
-        "window.saved = []; HTMLAnchorElement.prototype.click = function () {"
-            + " saved.push(this.download); }; true");
+    recordDownloads();
 
     click(button);
 
