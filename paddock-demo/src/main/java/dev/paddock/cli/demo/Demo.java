@@ -63,6 +63,9 @@ final class Demo implements AutoCloseable {
   private volatile @Nullable WorkerPool poolToKill;
   private List<WarmUp> warmUps = List.of();
 
+  /** Whether every running worker has been through the current {@link #warmUps}. */
+  private boolean warmedUp;
+
   /** The number of runs that {@link LiveDemo} has started. It keeps cache names unique. */
   private int runCount;
 
@@ -157,13 +160,14 @@ final class Demo implements AutoCloseable {
   }
 
   /**
-   * Runs one experiment, reusing the servers and workers. The topology must be the same as in
-   * earlier runs.
+   * Runs one experiment, reusing the servers and workers. The workers warm up again, because
+   * earlier runs may have used other strategies. The topology must be the same as in earlier runs.
    */
   Row run(Experiment experiment, Settings sizes) throws IOException, InterruptedException {
     applySettings(experiment.effectiveSettings(sizes));
     runCount++;
     warmUps = WarmUp.of(experiment.strategies(), settings);
+    warmedUp = false;
     return runRepetitions(experiment);
   }
 
@@ -177,7 +181,7 @@ final class Demo implements AutoCloseable {
     Settings given = settings;
     warmUps = WarmUp.of(Experiments.strategiesOf(experiments), settings);
     progress.printf("Starting %d processes.%n", settings.processes());
-    startMissingWorkers();
+    prepareWorkers();
     for (int i = 0; i < experiments.size(); i++) {
       Experiment experiment = experiments.get(i);
       applySettings(experiment.effectiveSettings(given));
@@ -285,7 +289,7 @@ final class Demo implements AutoCloseable {
       throws IOException, InterruptedException {
     try {
       if (!experiment.strategies().isEmpty()) {
-        startMissingWorkers();
+        prepareWorkers();
       }
       journal.reset(experiment.name(), timeout.plusMillis(settings.longestQueueMillis()));
       journal.addToTimeline(Journal.COORDINATOR, "", RUN_STARTED, experiment.name());
@@ -303,14 +307,16 @@ final class Demo implements AutoCloseable {
     }
   }
 
-  private void startMissingWorkers() throws IOException, InterruptedException {
+  private void prepareWorkers() throws IOException, InterruptedException {
     List<Integer> missing = pool.missing(settings.processes());
-    if (missing.isEmpty()) {
+    if (missing.isEmpty() && warmedUp) {
       return;
     }
-    reportStep("Starting the processes.");
     journal.reset("process startup", STARTUP_TIMEOUT);
-    pool.startAll(missing);
+    if (!missing.isEmpty()) {
+      reportStep("Starting the processes.");
+      pool.startAll(missing);
+    }
     ExperimentContext context =
         new ExperimentContext(
             settings,
@@ -324,6 +330,7 @@ final class Demo implements AutoCloseable {
     reportStep("Warming up the processes.");
     journal.startPhase("the warm-up", STARTUP_TIMEOUT);
     context.warmUp(warmUps);
+    warmedUp = true;
   }
 
   private void removeKeys() {
