@@ -546,7 +546,7 @@ final class LabPageIT extends LabInBrowser {
       throws Exception {
     runA("a=free&" + choice + SMALL);
 
-    Matcher verdict = Pattern.compile("(\\d+) of (\\d+) answered").matcher(text(".observed"));
+    Matcher verdict = Pattern.compile("(\\d+) of (\\d+) reads answered").matcher(text(".observed"));
     assertThat(verdict.find()).as(text(".observed")).isTrue();
     assertThat((Number) browser.evaluate("paddockLab.sides.a.answers.plot.data[1].at(-1)"))
         .extracting(Number::doubleValue, InstanceOfAssertFactories.DOUBLE)
@@ -725,7 +725,10 @@ final class LabPageIT extends LabInBrowser {
     assertThat(text(".verdict h3:last-of-type")).isEqualTo("Hand-written");
     assertThat(text(".figures:last-child [data-figure=loads]")).isEqualTo("2");
     assertThat(text(".observed"))
-        .contains("DEL: " + text(".figures:last-child [data-figure=staleAnswers]") + " old of 20");
+        .contains(
+            "hand-written cache, "
+                + text(".figures:last-child [data-figure=staleAnswers]")
+                + " of 20 reads got the old value");
     assertThat(text(".answers-chart .keys")).isEqualTo("PaddockHand-written");
     assertThat(browser.evaluate("paddockLab.sides.a.answers.plot.data.slice(1).map(y => y.at(-1))"))
         .isEqualTo(List.of(100, 100));
@@ -747,7 +750,7 @@ final class LabPageIT extends LabInBrowser {
   @Tag("full")
   @ParameterizedTest
   @CsvSource({
-    "sa=unprotected&la=300, it should not pass, 10 of 10 answered",
+    "sa=unprotected&la=300, it should not pass, 10 of 10 reads answered",
     "wa=give-up&la=1000&ea=150, the run does not pass, given a retry time"
   })
   void customRun_thatBreaksTheRule_doesNotPassAsItsPreviewSaid(

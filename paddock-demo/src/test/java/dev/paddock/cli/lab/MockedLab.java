@@ -26,6 +26,8 @@ final class MockedLab {
         window.fetch = async (url, options) =>
           url.startsWith('api/runs') ? Response.json(...mock.answer) : mock.fetch.call(window, url, options);
         window.EventSource = class {
+          static OPEN = 1;
+          static CLOSED = 2;
           constructor() { mock.stream = this; }
           close() { mock.stream = null; }
         };
@@ -42,6 +44,11 @@ final class MockedLab {
   void send(List<Map<String, ?>> events) throws IOException, InterruptedException {
     browser.awaitTrue("!!mock.stream", Duration.ofMinutes(1));
     browser.evaluate("mock.stream.onmessage({data: " + Json.write(Json.write(events)) + "})");
+  }
+
+  /** Breaks the stream of the current run for good. */
+  void loseConnection() throws IOException, InterruptedException {
+    browser.evaluate("mock.stream.readyState = EventSource.CLOSED; mock.stream.onerror()");
   }
 
   /** Sends a whole run, in which one caller waits for one load. */
@@ -98,7 +105,7 @@ final class MockedLab {
             "expected",
             "1 load, although the lease is shorter: it is renewed",
             "observed",
-            "1 load, lease renewed 3 times; 200 of 200 answered",
+            "1 load, lease renewed 3 times; 200 of 200 callers answered",
             "met",
             true));
   }

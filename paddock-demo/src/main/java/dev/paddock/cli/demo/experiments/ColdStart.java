@@ -190,11 +190,11 @@ public record ColdStart(Variant variant, @Nullable Integer processes) implements
     return new Verdict(
         met && unanswered == 0,
         unanswered == 0,
-        loads.size()
-            + " loads, at most "
+        Words.count(loads.size(), "load")
+            + ", at most "
             + most
             + " concurrent; "
-            + (unanswered == 0 ? "" : unanswered + " reads got no value; ")
+            + (unanswered == 0 ? "" : Words.count(unanswered, "read") + " got no value; ")
             + stats.describe());
   }
 }

@@ -41,7 +41,7 @@ public record ColdStartStats(
       THROUGHPUT_TARGET_PERCENT
           + " % of the "
           + MAX_LOADS_PER_SECOND
-          + " loads/s that the limit allows";
+          + " loads per second that the limit allows";
   static final String PERMIT_REUSE_TARGET =
       "permits in use again within one lease ("
           + ColdStart.LEASE_MILLIS
@@ -96,15 +96,19 @@ public record ColdStartStats(
 
   String describe() {
     return (killed == null
-            ? loadsPerSecond + " loads/s, " + throughputPercent + " % of " + MAX_LOADS_PER_SECOND
+            ? Words.count(loadsPerSecond, "load")
+                + " per second, "
+                + throughputPercent
+                + " % of "
+                + MAX_LOADS_PER_SECOND
             : "the killed process's "
-                + killed.permits()
-                + " permits were in use again after "
+                + Words.count(killed.permits(), "permit was", "permits were")
+                + " in use again after "
                 + killed.returnMillis()
                 + " ms")
         + "; every process got at least "
         + leastSharePercent
         + " % of an equal share"
-        + (missedTarget == null ? "" : "; target MISSED");
+        + (missedTarget == null ? "" : "; target missed");
   }
 }

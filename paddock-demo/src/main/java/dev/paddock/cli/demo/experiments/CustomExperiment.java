@@ -104,7 +104,7 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
     return isLockOnly()
         ? "lock contention, no cache: 1 load at a time"
         : (loads == 1 ? "1 load" : loads + " loads at most")
-            + " for all callers; each answered; none too old";
+            + " for all callers; every read answered; no outdated value";
   }
 
   @Override

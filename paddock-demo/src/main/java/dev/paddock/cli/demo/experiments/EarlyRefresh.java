@@ -88,12 +88,12 @@ record EarlyRefresh(boolean control) implements SteadyTraffic {
     return new Verdict(
         loads.size() >= EXPECTED_EXPIRIES && most == 1 && waitedAsExpected && unanswered == 0,
         unanswered == 0,
-        loads.size()
-            + " loads, at most "
+        Words.count(loads.size(), "load")
+            + ", at most "
             + most
             + " concurrent; "
-            + readResults.size()
-            + " reads, "
+            + Words.count(readResults.size(), "read")
+            + ", "
             + (misses == 0 ? "and none" : "and some")
             + " had to wait for a load; "
             + (unanswered == 0 ? "" : unanswered + " got no value; ")

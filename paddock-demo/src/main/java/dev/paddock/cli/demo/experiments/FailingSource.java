@@ -75,10 +75,12 @@ final class FailingSource implements Experiment {
     context.blockLoads();
     awaitCoolDown();
     // Trigger the refresh, and hold it back until each of these reads has got the stale value.
-    meanwhile.addAll(context.readOnce(Strategy.PADDOCK_STALE, warm).await().readResults());
+    Round.Result held = context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+    meanwhile.addAll(held.readResults());
     context.unblockLoads();
     context.awaitFills(warm, 1);
     Round.Result fresh = context.readOnce(Strategy.PADDOCK_STALE, warm).await();
+    stall = Math.max(stall, Math.max(held.longestStallMillis(), fresh.longestStallMillis()));
     @Nullable Long commands = context.commandCount();
 
     List<List<Load>> loads = List.of(context.loads(cold), context.loads(warm));
@@ -104,9 +106,16 @@ final class FailingSource implements Experiment {
             failed.readResults(),
             meanwhile.size(),
             stale,
+            Statistics.countWithValue(meanwhile) - stale,
             recovered,
             loads,
+            lostLeases(healed) + lostLeases(fresh),
             COOL_DOWN_MILLIS));
+  }
+
+  /** Returns how many leases the round's cache has lost so far, in this and earlier rounds. */
+  private static long lostLeases(Round.Result round) {
+    return round.eventCounts().getOrDefault("LeaseLost", 0L);
   }
 
   /** Waits out the failure backoff, with a margin because the backoff may not have begun yet. */

@@ -35,8 +35,8 @@ final class InvalidatedInMidLoad implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "no old value after invalidate returned: fill INVALIDATED, then at most 2 loads; the"
-        + " recipe serves old ones";
+    return "no old value after the invalidation: the old result is rejected, and at most 2 loads"
+        + " follow; the hand-written cache serves the old value";
   }
 
   @Override

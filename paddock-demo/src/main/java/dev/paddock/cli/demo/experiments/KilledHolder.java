@@ -32,9 +32,9 @@ final class KilledHolder implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "2 loads; all survivors answered within lease + load + polls, "
+    return "2 loads; all survivors answered within "
         + Verdicts.maxWaitAfterKillMillis(settings)
-        + " ms at most";
+        + " ms, which allows for the lease, a load and polling";
   }
 
   @Override

@@ -156,11 +156,9 @@ record Overload(boolean control) implements SteadyTraffic {
         true,
         outcome
             + " after the stall; "
-            + (later.size() - Statistics.countWithValue(later))
-            + " of "
-            + later.size()
-            + " reads after the stall failed; "
-            + loads.stream().filter(Load::failed).count()
-            + " queries timed out in all");
+            + Words.share(later.size() - Statistics.countWithValue(later), later.size(), "read")
+            + " after the stall failed; "
+            + Words.count(loads.stream().filter(Load::failed).count(), "query", "queries")
+            + " timed out in all");
   }
 }

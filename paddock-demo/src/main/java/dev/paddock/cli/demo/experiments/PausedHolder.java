@@ -36,8 +36,8 @@ final class PausedHolder implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "its late fill never replaces a newer value: SUPERSEDED after the newer fill,"
-        + " STORED_LATE before it";
+    return "the late result never replaces a newer value: it is rejected if it comes second, and"
+        + " stored if it comes first";
   }
 
   @Override

@@ -48,7 +48,7 @@ final class RedlockServerLoss implements Experiment {
 
   @Override
   public String expectedOutcome(Settings settings) {
-    return "the other 3 keep renewing it and refuse other clients; with 2 left, an"
+    return "3 of 5 servers keep the lock and refuse other clients; with 2 left, an"
         + " acquire fails within "
         + maxFailedAcquireMillis()
         + " ms";
@@ -115,7 +115,7 @@ final class RedlockServerLoss implements Experiment {
     context.addToTimeline(
         SECOND_HOLDER, kept ? "AcquireRefused" : "LeaseGranted", "retried throughout");
     LeaseOutcome outcome = lease.release();
-    context.addToTimeline(FIRST_HOLDER, "LeaseEnded", outcome.name());
+    context.addToTimeline(FIRST_HOLDER, "LeaseEnded", Words.ofRelease(outcome));
     Lease next =
         second
             .tryAcquire("job", once.waitTime(Duration.ofSeconds(30)))

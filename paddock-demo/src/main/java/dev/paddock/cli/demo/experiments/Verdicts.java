@@ -4,6 +4,10 @@
  */
 package dev.paddock.cli.demo.experiments;
 
+import static dev.paddock.cli.demo.experiments.Words.count;
+import static dev.paddock.cli.demo.experiments.Words.share;
+import static java.util.stream.Collectors.joining;
+
 import dev.paddock.FenceOutcome;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.cli.demo.measurement.Load;
@@ -38,18 +42,18 @@ public final class Verdicts {
 
   static Verdict unprotected(int callers, int loads) {
     boolean met = loads >= minUnprotectedLoads(callers);
-    return new Verdict(met, !met, pluralize(loads, "load") + " for " + callers + " callers");
+    return new Verdict(met, !met, count(loads, "load") + " for " + callers + " callers");
   }
 
   static Verdict inProcess(int processes, int loads, int mostInOneProcess) {
     return new Verdict(
         loads == processes && mostInOneProcess == 1,
         loads < processes,
-        pluralize(loads, "load") + ", at most " + mostInOneProcess + " in a process");
+        count(loads, "load") + ", at most " + mostInOneProcess + " in a process");
   }
 
   static Verdict checkThenSet(int loads) {
-    return new Verdict(loads > 1, loads == 1, pluralize(loads, "load") + " under one lock");
+    return new Verdict(loads > 1, loads == 1, count(loads, "load") + " under one lock");
   }
 
   static Verdict recipe(int callers, int loads, int answered) {
@@ -63,7 +67,7 @@ public final class Verdicts {
   }
 
   private static String describeLoads(int callers, int loads, int answered) {
-    return pluralize(loads, "load") + "; " + answered + " of " + callers + " answered";
+    return count(loads, "load") + "; " + share(answered, callers, "caller") + " answered";
   }
 
   static Verdict setnxThenExpire(long lockTtlMillis, int answered, int callers, long patience) {
@@ -99,9 +103,9 @@ public final class Verdicts {
     int bound = maxLockGrants(loads, leaseMillis);
     return new Verdict(
         loads.size() > bound,
-        pluralize(loads.size(), "load")
+        count(loads.size(), "load")
             + " in the time of "
-            + pluralize(bound, "lease")
+            + count(bound, "lease")
             + "; "
             + Statistics.peakConcurrency(loads)
             + " concurrent");
@@ -112,9 +116,9 @@ public final class Verdicts {
     int overlap = maxConcurrentHolders(loads, leaseMillis);
     return new Verdict(
         !loads.isEmpty() && loads.size() <= locks && Statistics.peakConcurrency(loads) <= overlap,
-        pluralize(loads.size(), "load")
+        count(loads.size(), "load")
             + " in the time of "
-            + pluralize(locks, "lease")
+            + count(locks, "lease")
             + "; "
             + Statistics.peakConcurrency(loads)
             + " concurrent, where the longest load ("
@@ -130,13 +134,11 @@ public final class Verdicts {
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        pluralize(loads, "load")
+        count(loads, "load")
             + ", lease renewed "
             + (renewals == 1 ? "once" : renewals + " times")
             + "; "
-            + answered
-            + " of "
-            + callers
+            + share(answered, callers, "caller")
             + " answered");
   }
 
@@ -151,14 +153,12 @@ public final class Verdicts {
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        pluralize(loads, "load")
+        count(loads, "load")
             + "; "
-            + staleAnswers
-            + " stale, "
+            + share(staleAnswers, callers, "caller")
+            + " got the stale value, and "
             + (answered - staleAnswers)
-            + " fresh answers of "
-            + callers
-            + "; "
+            + " a fresh one; "
             + waited
             + " waited");
   }
@@ -178,7 +178,7 @@ public final class Verdicts {
     return new Verdict(
         loads.size() == 2 && safe,
         loads.size() > 2 && safe,
-        pluralize(loads.size(), "load")
+        count(loads.size(), "load")
             + "; "
             + answered
             + " of "
@@ -202,15 +202,15 @@ public final class Verdicts {
     return new Verdict(
         fillAfterNewer.equals("SUPERSEDED") && fillBeforeNewer.equals("STORED_LATE") && safe,
         loads > 4 && safe,
-        "late fill "
-            + fillAfterNewer
-            + " / "
-            + fillBeforeNewer
-            + "; "
-            + (newestStored ? "newest" : "an older")
-            + " value stored, "
-            + older
-            + " older answers");
+        "the late result was "
+            + Words.ofFill(fillAfterNewer)
+            + " when it came second, and "
+            + Words.ofFill(fillBeforeNewer)
+            + " when it came first; "
+            + (newestStored ? "the newest" : "an older")
+            + " value is in the cache; "
+            + count(older, "later read")
+            + " got an older one");
   }
 
   static Verdict paddockInvalidated(
@@ -224,52 +224,45 @@ public final class Verdicts {
             && Collections.frequency(fills, "STORED") == 1
             && fills.size() == expectedFills,
         safe && fills.size() > expectedFills,
-        outdated
-            + " old answers of "
-            + readResults
-            + ", fills "
-            + String.join(", ", fills)
-            + "; cache-aside with DEL: "
-            + recipeOutdated
-            + " old of "
-            + recipeAnswers);
+        share(outdated, readResults, "read")
+            + " got the old value; results were "
+            + fills.stream().map(Words::ofFill).collect(joining(", then "))
+            + "; in the hand-written cache, "
+            + share(recipeOutdated, recipeAnswers, "read")
+            + " got the old value");
   }
 
   static Verdict paddockRepeatedInvalidation(
       int outdated, int readResults, int errors, int invalidations, long stored, boolean present) {
     return new Verdict(
         outdated == 0 && errors == 0 && readResults > 0 && stored == 0 && !present,
-        outdated
-            + " too old of "
-            + readResults
-            + " answers, "
-            + pluralize(errors, "error")
+        share(outdated, readResults, "read")
+            + " got an outdated value, "
+            + count(errors, "error")
             + ", "
-            + pluralize(invalidations, "invalidation")
+            + count(invalidations, "invalidation")
             + "; "
-            + (stored == 0 && !present ? "nothing stored" : pluralize(stored, "fill") + " stored"));
+            + (stored == 0 && !present ? "nothing stored" : count(stored, "result") + " stored"));
   }
 
   static Verdict paddockSlotMigration(
-      int callers,
+      int reads,
       int loads,
       List<WorkerMessage.ReadResult> readResults,
       boolean stored,
       boolean arrived) {
     int answered = Statistics.countWithValue(readResults);
-    boolean safe = answered == callers && stored && arrived;
+    boolean safe = answered == reads && stored && arrived;
     return new Verdict(
         loads == 1 && safe,
         loads > 1 && safe,
-        pluralize(loads, "load")
+        count(loads, "load")
             + "; "
-            + answered
-            + " of "
-            + callers
-            + " answered; the value is "
-            + (stored ? "stored" : "NOT stored")
+            + share(answered, reads, "read")
+            + " (two for each caller) answered; the value is "
+            + (stored ? "stored" : "not stored")
             + ", "
-            + (arrived ? "" : "NOT ")
+            + (arrived ? "" : "not ")
             + "at the new master");
   }
 
@@ -298,11 +291,9 @@ public final class Verdicts {
         // The second round follows an invalidation, so its late callers share a second load.
         (loadsAfter == 1 || loadsAfter == 2) && safe,
         loadsAfter > 2 && safe,
-        answered
-            + " of "
-            + callers
+        share(answered, callers, "caller")
             + " answered with "
-            + pluralize(loads.size(), "load")
+            + count(loads.size(), "load")
             + ", at most "
             + together
             + " concurrent per process; reached the new master after "
@@ -312,14 +303,14 @@ public final class Verdicts {
             + " of "
             + callers
             + " with "
-            + pluralize(loadsAfter, "load")
-            + (outdated == 0 ? "" : ", " + outdated + " too old"));
+            + count(loadsAfter, "load")
+            + (outdated == 0 ? "" : "; " + count(outdated, "outdated value")));
   }
 
   static Verdict customLock(List<Load> loads) {
     int most = Statistics.peakConcurrency(loads);
     return new Verdict(
-        most == 1, most > 1, pluralize(loads.size(), "load") + ", " + most + " concurrent");
+        most == 1, most > 1, count(loads.size(), "load") + ", " + most + " concurrent");
   }
 
   /**
@@ -341,16 +332,13 @@ public final class Verdicts {
     return new Verdict(
         loads <= allowed && safe,
         loads > allowed && safe,
-        pluralize(loads, "load")
+        count(loads, "load")
             + "; "
-            + answered
-            + " of "
-            + readResults.size()
+            + share(answered, readResults.size(), "read")
             + " answered"
             + (later == 0 ? "" : ", " + later + " given a retry time")
             + "; "
-            + outdated
-            + " too old");
+            + count(outdated, "outdated value"));
   }
 
   /**
@@ -379,9 +367,9 @@ public final class Verdicts {
             && unfenced.equals("stale"),
         (both ? "2 holders" : "1 holder")
             + ", token "
-            + (newToken > oldToken ? "greater by " + (newToken - oldToken) : "NOT greater")
+            + (newToken > oldToken ? "greater by " + (newToken - oldToken) : "not greater")
             + "; late write "
-            + (late.accepted() ? "ACCEPTED" : "refused")
+            + (late.accepted() ? "accepted" : "refused")
             + "; fenced value "
             + fenced
             + ", unfenced "
@@ -408,13 +396,13 @@ public final class Verdicts {
             && newToken > oldToken
             && refusedMillis >= 0
             && refusedMillis <= limitMillis,
-        (kept ? "held and renewed by 3 of 5" : "LOST with 3 of 5 left")
+        (kept ? "held and renewed by 3 of 5 servers" : "lost with 3 of 5 servers left")
             + ", then "
-            + outcome
+            + Words.ofRelease(outcome)
             + "; next token "
-            + (newToken > oldToken ? "greater" : "NOT greater")
+            + (newToken > oldToken ? "greater" : "not greater")
             + "; with 2 of 5 "
-            + (refusedMillis < 0 ? "GRANTED" : "refused after " + refusedMillis + " ms"));
+            + (refusedMillis < 0 ? "granted" : "refused after " + refusedMillis + " ms"));
   }
 
   /** When a load started, relative to the failed load before it. */
@@ -445,19 +433,26 @@ public final class Verdicts {
   /**
    * Checks the {@link FailingSource} experiment.
    *
+   * <p>A load that loses its lease starts no backoff, and lets another load begin. That one may
+   * still be running when the source recovers, so that some reads get a fresh value early.
+   *
    * @param cold the reads made while the cache was empty
    * @param staleExpected the number of reads made while it held a stale value
    * @param stale how many of those returned the stale value
+   * @param early how many of those returned a fresh value instead
    * @param recovered the number of reads, in both caches, that got a fresh value after recovery
    * @param loads the loads of each cache
+   * @param lostLeases how many loads reported that they had lost their lease
    */
   static Verdict paddockFailingSource(
       int callers,
       List<WorkerMessage.ReadResult> cold,
       int staleExpected,
       int stale,
+      int early,
       int recovered,
       List<List<Load>> loads,
+      long lostLeases,
       long coolDownMillis) {
     int failures =
         (int)
@@ -468,19 +463,23 @@ public final class Verdicts {
     boolean alone = !next.contains(RetryTiming.OVERLAPPING);
     boolean served =
         failures == callers
-            && stale == staleExpected
+            && stale + early == staleExpected
             && staleExpected > 0
             && recovered == 2 * callers;
     List<String> parts = new ArrayList<>();
-    parts.add(failures + " of " + callers + " got LoadFailedException");
-    parts.add(stale + " of " + staleExpected + " served stale");
+    parts.add(share(failures, callers, "caller") + " got an error while the cache was empty");
+    parts.add(share(stale, staleExpected, "later read") + " got the stale value");
     parts.add(
         apart && alone
             ? "backoff respected"
             : alone ? "a load during the failure backoff" : "a load overlapping a failing one");
-    parts.add(recovered + " of " + 2 * callers + " fresh after recovery");
-    return new Verdict(
-        served && apart && alone, served && apart && !alone, String.join("; ", parts));
+    parts.add(
+        "after recovery, "
+            + share(recovered, 2L * callers, "read")
+            + " (two for each caller) got a fresh value");
+    boolean met = served && early == 0 && apart && alone;
+    boolean lapsed = lostLeases > 0 || !alone;
+    return new Verdict(met, !met && served && lapsed, String.join("; ", parts));
   }
 
   public static String retriedRemark(int run) {
@@ -498,9 +497,5 @@ public final class Verdicts {
         + " runs, in the last for "
         + millis
         + " ms";
-  }
-
-  private static String pluralize(long number, String noun) {
-    return number + " " + noun + (number == 1 ? "" : "s");
   }
 }

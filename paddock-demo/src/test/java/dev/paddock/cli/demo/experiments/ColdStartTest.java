@@ -47,7 +47,7 @@ final class ColdStartTest {
   void evaluate_lowThroughput_reportsAMissedTargetButPasses() {
     Verdict verdict = evaluate(Variant.LIMITED, waves(26, 8, 8), 0);
     assertThat(verdict.met()).isTrue();
-    assertThat(verdict.observed()).contains("629 loads/s, 78 % of 800", "MISSED");
+    assertThat(verdict.observed()).contains("629 loads per second, 78 % of 800", "target missed");
   }
 
   @Test

@@ -124,9 +124,9 @@ final class VerdictsTest {
   @Test
   void waitExperiment_secondLoadOrCallerWithoutAValue_fails() {
     assertThat(Verdicts.paddockWait(200, 1, answers(200), 3))
-        .isEqualTo(new Verdict(true, "1 load, lease renewed 3 times; 200 of 200 answered"));
+        .isEqualTo(new Verdict(true, "1 load, lease renewed 3 times; 200 of 200 callers answered"));
     assertThat(Verdicts.paddockWait(200, 1, answers(200), 1).observed())
-        .isEqualTo("1 load, lease renewed once; 200 of 200 answered");
+        .isEqualTo("1 load, lease renewed once; 200 of 200 callers answered");
     assertThat(Verdicts.paddockWait(200, 2, answers(200), 3).met()).isFalse();
     assertThat(Verdicts.paddockWait(200, 0, answers(200), 3).met()).isFalse();
     assertThat(Verdicts.paddockWait(200, 1, answers(199), 3).met()).isFalse();
@@ -136,7 +136,10 @@ final class VerdictsTest {
   void serveStaleExperiment_passesOnlyWithOneLoadAndEveryCallerAnsweredWithoutWaiting() {
     assertThat(Verdicts.paddockStale(200, 1, 200, answers(200), 0).met()).isTrue();
     assertThat(Verdicts.paddockStale(200, 1, 150, answers(200), 0))
-        .isEqualTo(new Verdict(true, "1 load; 150 stale, 50 fresh answers of 200; 0 waited"));
+        .isEqualTo(
+            new Verdict(
+                true,
+                "1 load; 150 of 200 callers got the stale value, and 50 a fresh one; 0 waited"));
     assertThat(Verdicts.paddockStale(200, 2, 200, answers(200), 0).met()).isFalse();
     assertThat(Verdicts.paddockStale(200, 1, 200, answers(200), 1).met()).isFalse();
     assertThat(Verdicts.paddockStale(200, 1, 199, answers(199), 0).met()).isFalse();
@@ -194,7 +197,8 @@ final class VerdictsTest {
   void repeatedInvalidationExperiment_passesOnlyWithNoOutdatedReadNoErrorAndNothingStored() {
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 0, 36, 0, false).met()).isTrue();
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 1, 1, 1, false).observed())
-        .isEqualTo("0 too old of 900 answers, 1 error, 1 invalidation; 1 fill stored");
+        .isEqualTo(
+            "0 of 900 reads got an outdated value, 1 error, 1 invalidation; 1 result stored");
     assertThat(Verdicts.paddockRepeatedInvalidation(1, 900, 0, 36, 0, false).met()).isFalse();
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 900, 1, 36, 0, false).met()).isFalse();
     assertThat(Verdicts.paddockRepeatedInvalidation(0, 0, 0, 36, 0, false).met()).isFalse();
@@ -233,8 +237,9 @@ final class VerdictsTest {
         .isEqualTo(
             new Verdict(
                 true,
-                "200 of 200 got LoadFailedException; 600 of 600 served stale; backoff respected;"
-                    + " 400 of 400 fresh after recovery"));
+                "200 of 200 callers got an error while the cache was empty; 600 of 600 later reads"
+                    + " got the stale value; backoff respected; after recovery, 400 of 400 reads"
+                    + " (two for each caller) got a fresh value"));
   }
 
   @Test
@@ -281,7 +286,46 @@ final class VerdictsTest {
 
   private static Verdict failingVerdict(
       List<WorkerMessage.ReadResult> cold, int asked, int stale, int recovered, List<Load> loads) {
-    return Verdicts.paddockFailingSource(200, cold, asked, stale, recovered, List.of(loads), 500);
+    return Verdicts.paddockFailingSource(
+        200, cold, asked, stale, 0, recovered, List.of(loads), 0, 500);
+  }
+
+  /**
+   * Of 600 reads during the failure, {@code stale} got the stale value and {@code early} a fresh
+   * one.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    // An overlapping load outlasts the failure, whether or not the first has reported its loss.
+    "400, 200, 400, 50, 1, false, true",
+    "400, 200, 400, 50, 0, false, true",
+    // A load fails without its lease, and so starts no backoff.
+    "600, 0, 400, 300, 1, false, true",
+    // A lost lease has done no harm.
+    "600, 0, 400, 700, 1, true, false",
+    // No lease was lost.
+    "600, 0, 400, 300, 0, false, false",
+    "400, 200, 400, 700, 0, false, false",
+    // A lost lease does not excuse a missing value, or a stale one after recovery.
+    "400, 199, 400, 50, 1, false, false",
+    "400, 200, 399, 50, 1, false, false"
+  })
+  void failingLoaderExperiment_isAttributedToAStallOnlyForWhatALostLeaseCauses(
+      int stale,
+      int early,
+      int recovered,
+      long secondLoadMillis,
+      int lostLeases,
+      boolean met,
+      boolean explained) {
+    List<List<Load>> loads = List.of(failing(0, secondLoadMillis));
+
+    Verdict verdict =
+        Verdicts.paddockFailingSource(
+            200, failures(200, LOAD_FAILED), 600, stale, early, recovered, loads, lostLeases, 500);
+
+    assertThat(verdict.met()).isEqualTo(met);
+    assertThat(verdict.explainedByStall()).isEqualTo(explained);
   }
 
   @Test
@@ -414,9 +458,9 @@ final class VerdictsTest {
     List<WorkerMessage.ReadResult> readResults =
         List.of(new WorkerMessage.ReadResult(1, 2, 7, 1, null));
     assertThat(Verdicts.customExperiment(1, 1, readResults, "later", 0))
-        .isEqualTo(new Verdict(true, false, "1 load; 1 of 1 answered; 0 too old"));
+        .isEqualTo(new Verdict(true, false, "1 load; 1 of 1 read answered; 0 outdated values"));
     assertThat(Verdicts.customExperiment(2, 1, readResults, "later", 0))
-        .isEqualTo(new Verdict(false, true, "2 loads; 1 of 1 answered; 0 too old"));
+        .isEqualTo(new Verdict(false, true, "2 loads; 1 of 1 read answered; 0 outdated values"));
   }
 
   @Test
@@ -424,7 +468,9 @@ final class VerdictsTest {
     List<WorkerMessage.ReadResult> gaveUp =
         List.of(new WorkerMessage.ReadResult(1, 2, 0, 0, "later"));
     assertThat(Verdicts.customExperiment(1, 1, gaveUp, "later", 0))
-        .isEqualTo(new Verdict(false, "1 load; 0 of 1 answered, 1 given a retry time; 0 too old"));
+        .isEqualTo(
+            new Verdict(
+                false, "1 load; 0 of 1 read answered, 1 given a retry time; 0 outdated values"));
     assertThat(Verdicts.customExperiment(1, 1, gaveUp, "other", 0).met()).isFalse();
     assertThat(Verdicts.customExperiment(1, 1, answers(1), "later", 1).met()).isFalse();
   }
