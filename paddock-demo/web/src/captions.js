@@ -147,7 +147,10 @@ export const CAPTIONS = {
   },
   overload: {
     title: 'Overload with Paddock',
-    setup: 'The callers read through Paddock’s CacheAside, with its default settings.',
+    setup:
+      'The callers read through Paddock’s CacheAside, with its default settings. ' +
+      'Queries peak higher than without Paddock, because the first callers wait for one load and its retry, and then give up together and each send a query. ' +
+      'Once Paddock has detected the overload, callers share one load again.',
     outcome: 'The source should recover after the stall, and reads should succeed from then on.',
     success: 'The source recovered',
   },

@@ -1,10 +1,16 @@
 import uPlot from 'uplot';
 import { HALVES } from './captions.js';
+import { describe } from './events.js';
 import { milliseconds, pack } from './model.js';
+import { SIGN_RADIUS, placeSigns } from './placement.js';
 import { SIGNS, drawSign } from './signs.js';
 
 const SYNC = uPlot.sync('lab');
 const LANE = { wide: 74, slim: 34 };
+/** The height that each further row of signs adds to a lane. */
+const SIGN_ROW = 11;
+/** How far a sign or its count may reach past the end of the time axis. */
+const OVERHANG = 24;
 const AXIS = 30;
 const RIGHT = 36;
 /** The room above a chart for the names of a run's halves. */
@@ -89,16 +95,33 @@ export class Lanes {
   }
 
   laneHeight(lane) {
-    return /^p\d/.test(lane.id) ? LANE.wide : LANE.slim;
+    return (/^p\d/.test(lane.id) ? LANE.wide : LANE.slim) + this.extraRows.get(lane.id) * SIGN_ROW;
+  }
+
+  /**
+   * Places the signs of a lane that fall within a stretch of time.
+   * @param {string} lane
+   * @param {{min: number, max: number}} times in milliseconds
+   * @param {number} width of that stretch, in CSS pixels
+   */
+  signsOf(lane, { min, max }, width) {
+    const events = this.model.marks
+      .filter((mark) => mark.lane === lane)
+      .map((mark) => ({ kind: mark.kind, x: ((this.model.time(mark.at) - min) / (max - min)) * width }))
+      .filter(({ x }) => x >= 0 && x <= width + SIGN_RADIUS);
+    return placeSigns(events, width + OVERHANG);
   }
 
   show(model, max) {
     this.model = model;
     this.max = max;
     const lanes = model.lanes();
+    this.shownLanes = lanes;
     const top = model.handWrittenAt ? HALVES_TOP : 4;
-    const height = lanes.reduce((sum, lane) => sum + this.laneHeight(lane), 0) + AXIS + top;
     const width = this.element.clientWidth;
+    const rowsOf = (lane) => this.signsOf(lane.id, { min: 0, max }, width - leftOf({ width }) - RIGHT).map((sign) => sign.row);
+    this.extraRows = new Map(lanes.map((lane) => [lane.id, Math.max(0, ...rowsOf(lane))]));
+    const height = lanes.reduce((sum, lane) => sum + this.laneHeight(lane), 0) + AXIS + top;
     const shape = `${lanes.map((l) => l.id)} ${top} ${css('--paper')}`;
     if (!this.plot || this.shape !== shape) {
       this.plot?.destroy();
@@ -137,16 +160,16 @@ export class Lanes {
     const dpr = devicePixelRatio;
     const { left, top, width } = u.bbox;
     const x = (t) => u.valToPos(t, 'x', true);
-    const model = this.model;
     const paper = css('--paper');
     this.positions = [];
     ctx.save();
     ctx.beginPath();
-    ctx.rect(0, 0, left + width + 14 * dpr, u.ctx.canvas.height);
+    ctx.rect(0, 0, left + width + OVERHANG * dpr, u.ctx.canvas.height);
     ctx.clip();
     let y = top;
-    for (const [index, lane] of model.lanes().entries()) {
+    for (const [index, lane] of this.shownLanes.entries()) {
       const h = this.laneHeight(lane) * dpr;
+      const extra = this.extraRows.get(lane.id) * SIGN_ROW * dpr;
       if (index % 2 === 0) {
         ctx.fillStyle = css('--band');
         ctx.fillRect(left, y, width, h);
@@ -161,10 +184,10 @@ export class Lanes {
       ctx.beginPath();
       ctx.rect(left, y, width, h);
       ctx.clip();
-      if (/^p\d/.test(lane.id)) this.drawProcess(ctx, lane.id, y, h, x, left + width, dpr);
-      else this.drawLeases(ctx, lane.id, y + h * 0.62, 6 * dpr, x, left + width, dpr);
+      if (/^p\d/.test(lane.id)) this.drawProcess(ctx, lane.id, y + extra, h - extra, x, left + width, dpr);
+      else this.drawLeases(ctx, lane.id, y + extra + (h - extra) * 0.62, 6 * dpr, x, left + width, dpr);
       ctx.restore();
-      this.drawSigns(ctx, lane.id, y + (/^p\d/.test(lane.id) ? 9 * dpr : h * 0.3), x, dpr, paper, u);
+      this.drawSigns(ctx, lane.id, y + 9 * dpr, y + h - 9 * dpr, dpr, paper, u);
       this.positions.push({ lane: lane.id, name: lane.name, from: y / dpr, to: (y + h) / dpr });
       y += h;
     }
@@ -253,44 +276,24 @@ export class Lanes {
     }
   }
 
-  drawSigns(ctx, lane, y, x, dpr, paper, u) {
-    const model = this.model;
-    const s = 4.2 * dpr;
-    const groups = new Map();
-    const { left, width } = u.bbox;
-    for (const mark of model.marks) {
-      if (mark.lane !== lane) continue;
-      const px = x(model.time(mark.at));
-      if (px < left || px > left + width + s) continue;
-      let group = groups.get(mark.kind);
-      if (!group) groups.set(mark.kind, (group = []));
-      const lastGroup = group[group.length - 1];
-      // Misses are many and say little: they stand together more easily.
-      const near = (mark.kind === 'miss' ? 34 : 10) * dpr;
-      if (lastGroup && px - lastGroup.px < near && px >= lastGroup.px) lastGroup.n++;
-      else group.push({ px, n: 1 });
-    }
-    const all = [];
-    for (const [kind, list] of groups) for (const g of list) all.push({ kind, ...g });
-    // Signs of several kinds at one time stand beside each other; the rare ones are in front.
-    all.sort((a, b) => a.px - b.px);
-    let edge = -Infinity;
-    for (const g of all) {
-      const at = Math.max(g.px, edge + s * 1.2);
-      if (g.kind === 'invalidated' || g.kind === 'killed') {
-        ctx.fillStyle = css(SIGNS[g.kind].color);
-        ctx.fillRect(g.px - dpr / 2, y, dpr, (/^p\d/.test(lane) ? 56 : 14) * dpr);
+  drawSigns(ctx, lane, top, bottom, dpr, paper, u) {
+    const radius = SIGN_RADIUS * dpr;
+    ctx.font = `${9.5 * dpr}px ${css('--font')}`;
+    ctx.textAlign = 'left';
+    ctx.textBaseline = 'middle';
+    for (const sign of this.signsOf(lane, u.scales.x, u.bbox.width / dpr)) {
+      const x = u.bbox.left + sign.x * dpr;
+      const y = top + sign.row * SIGN_ROW * dpr;
+      const color = css(SIGNS[sign.kind].color);
+      if (sign.kind === 'invalidated' || sign.kind === 'killed') {
+        ctx.fillStyle = color;
+        ctx.fillRect(x - dpr / 2, y, dpr, bottom - y);
       }
-      drawSign(ctx, g.kind, at, y, s, css(SIGNS[g.kind].color), paper);
-      edge = at + s;
-      if (g.n > 1) {
+      drawSign(ctx, sign.kind, x, y, radius, color, paper);
+      const count = `${sign.count}`;
+      if (sign.count > 1 && ctx.measureText(count).width + 2 * dpr <= sign.room * dpr) {
         ctx.fillStyle = css('--ink-soft');
-        ctx.font = `${9.5 * dpr}px ${css('--font')}`;
-        ctx.textAlign = 'left';
-        ctx.textBaseline = 'middle';
-        const text = `${g.n}`;
-        ctx.fillText(text, at + s + 2 * dpr, y);
-        edge += ctx.measureText(text).width + 4 * dpr;
+        ctx.fillText(count, x + radius + dpr, y);
       }
     }
   }
@@ -310,7 +313,7 @@ export class Lanes {
       (l) => l.lane === lane.lane && this.model.time(l.began) <= t && (!l.ended || this.model.time(l.ended) > t),
     ).length;
     const waiting = lastBefore(this.model.waiting(lane.lane), t);
-    const parts = /^p\d/.test(lane.lane) ? [`${running} loading, ${waiting} callers waiting`] : [];
+    const parts = /^p\d/.test(lane.lane) ? [`${running} loading, ${waiting} ${waiting === 1 ? 'caller' : 'callers'} waiting`] : [];
     if (near && near.d <= reach) parts.push(describe(near.m));
     this.onReadout(`${milliseconds(t)}, ${lane.name}${parts.length ? ': ' : ''}${parts.join('; ')}`);
   }
@@ -330,11 +333,6 @@ export class Lanes {
       `${this.at + 1} of ${marks.length}: ${milliseconds(t)}, ${this.model.laneNames.get(mark.lane)}: ${describe(mark)}`,
     );
   }
-}
-
-export function describe(mark) {
-  const label = SIGNS[mark.kind].label;
-  return mark.detail ? `${label} (${mark.name}: ${mark.detail})` : `${label} (${mark.name})`;
 }
 
 function lastBefore(list, t) {

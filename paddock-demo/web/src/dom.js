@@ -29,6 +29,15 @@ export function setUnavailable(button, unavailable) {
 }
 
 /**
+ * Whether an element lies between the top and the bottom of the window.
+ * @param {Element} element
+ */
+export function isInView(element) {
+  const { top, bottom } = element.getBoundingClientRect();
+  return top > -1 && bottom < innerHeight + 1;
+}
+
+/**
  * Returns a value that the page is known to have, such as an element that it has built.
  * @template T
  * @param {T | null | undefined} value

@@ -65,7 +65,7 @@ export function toPng(sides) {
   const width = 620;
   const picture = document.createElement('canvas');
   const ctx = present(picture.getContext('2d'));
-  const heights = shown.map((s) => 170 + plotsIn(s.element).reduce((sum, c) => sum + ((c.height / c.width) * width || 0) + 44, 60));
+  const heights = shown.map((s) => 210 + plotsIn(s.element).reduce((sum, c) => sum + ((c.height / c.width) * width || 0) + 44, 60));
   picture.width = (gap + shown.length * (width + gap)) * scale;
   picture.height = (Math.max(200, ...heights) + gap) * scale;
   ctx.scale(scale, scale);
@@ -92,6 +92,9 @@ export function toPng(sides) {
     };
     text(`${side.name.toUpperCase()}  ${titleOf(model.settings.experiment)}`, 700, 17, '--ink');
     text(planText(model.settings), 400, 12, '--ink-soft');
+    const [status, state] = model.status();
+    if (state === 'done') text(status, 400, 12, '--ink-soft');
+    else text(status, 600, 13, '--refused-ink');
     if (model.row) {
       const result = headline(model.row);
       text(`${result.text} (${model.row.observed})`, 600, 13, result.good ? '--accepted-ink' : '--refused-ink');

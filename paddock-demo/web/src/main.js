@@ -8,7 +8,7 @@ import { save, toHtml, toPng } from './export.js';
 import { RunModel } from './model.js';
 import { DEFAULTS, fromFragment, toFragment, toPlan } from './settings.js';
 import { Side } from './side.js';
-import { isMeasured } from './verdict.js';
+import { NOT_COUNTED, isMeasured } from './verdict.js';
 
 const FIRST = {
   a: { ...DEFAULTS, experiment: 'unprotected', sourceConnections: 5 },
@@ -53,6 +53,7 @@ function redraw() {
       models: shown.map((s) => s.model),
     });
   }
+  sides.b.showRecapOf(sides.a);
   showWhatCanBeSaved();
 }
 
@@ -75,15 +76,22 @@ function repaint() {
 async function runAll(names) {
   if (busy) return;
   if (!names.every((name) => sides[name].reportValidity())) return;
-  if (document.getElementById('note').textContent === NOTHING_TO_SAVE) note('');
+  clearSavingNote();
   stopping = false;
   setBusy(true);
   for (const name of names) sides[name].begin();
+  let last;
   for (const name of names) {
     if (stopping) sides[name].say('Not run.');
-    else await runOne(sides[name]);
+    else {
+      last = sides[name];
+      await runOne(last);
+    }
   }
+  // In a narrow window, a button that was pinned during the run now returns to the toolbar.
+  const pinned = getComputedStyle(document.activeElement).position === 'fixed';
   setBusy(false);
+  if (pinned) last.recoverFocus({ preventScroll: !stopping });
 }
 
 async function runOne(side) {
@@ -136,7 +144,7 @@ function follow(side, id) {
       );
       if (events.readyState !== EventSource.OPEN && (gone || ++failures > 3 || events.readyState === EventSource.CLOSED)) {
         events.close();
-        side.say('The connection to the lab is lost. Is ./paddock lab still running?', 'failed');
+        side.take([{ t: 'disconnected' }]);
         stop();
         resolve();
       }
@@ -167,7 +175,7 @@ function remember(side) {
   showHistory();
 }
 
-const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99', 'max', 'Redis cmds', 'expected', 'observed', 'outcome'];
+const COLUMNS = ['', 'experiment', 'loads', 'concurrent', 'stale', 'p50', 'p99', 'max', 'Redis commands', 'expected', 'observed', 'outcome'];
 
 function showHistory() {
   const body = document.getElementById('history');
@@ -188,7 +196,7 @@ function showHistory() {
         [`${shown + i + 1}`, 'num'],
         [exported ? nameOf(settings) : again, 'name'],
         ...[row.loads, row.mostLoadsAtOnce, row.staleAnswers, row.waitMillis.p50, row.waitMillis.p99, row.waitMillis.max, row.redisCommands].map((value) =>
-          isMeasured(row) ? [`${value ?? '?'}`, 'num'] : ['–', 'num none'],
+          isMeasured(row) ? [`${value ?? NOT_COUNTED}`, 'num'] : ['–', 'num none'],
         ),
         [row.expected, 'text'],
         [row.observed, 'text'],
@@ -231,8 +239,12 @@ const hasCharts = () => Object.values(sides).some((s) => s.model?.end);
 
 /** The files that the page saves, by their extensions. Only the HTML file has the table of verdicts. */
 const FILES = {
-  html: { hasContent: () => hasCharts() || history.length > 0, build: async () => new Blob([await exportHtml()], { type: 'text/html' }) },
-  png: { hasContent: hasCharts, build: () => toPng(sides) },
+  html: {
+    hasContent: () => hasCharts() || history.length > 0,
+    build: async () => new Blob([await exportHtml()], { type: 'text/html' }),
+    failure: 'Not saved. An HTML file needs the lab, which does not answer. You can still save as PNG.',
+  },
+  png: { hasContent: hasCharts, build: () => toPng(sides), failure: 'Not saved. The browser could not draw the picture.' },
 };
 
 function showWhatCanBeSaved() {
@@ -242,9 +254,22 @@ function showWhatCanBeSaved() {
 
 async function saveAs(extension) {
   if (busy) return;
-  const { hasContent, build } = FILES[extension];
-  if (hasContent()) save(await build(), `${fileName()}.${extension}`);
-  else note(NOTHING_TO_SAVE);
+  const { hasContent, build, failure } = FILES[extension];
+  if (!hasContent()) {
+    note(NOTHING_TO_SAVE);
+    return;
+  }
+  clearSavingNote();
+  try {
+    save(await build(), `${fileName()}.${extension}`);
+  } catch {
+    note(failure, true);
+  }
+}
+
+function clearSavingNote() {
+  const notes = [NOTHING_TO_SAVE, ...Object.values(FILES).map((file) => file.failure)];
+  if (notes.includes(document.getElementById('note').textContent)) note('');
 }
 
 // ---------------------------------------------------------------- the page

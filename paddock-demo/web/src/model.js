@@ -25,6 +25,7 @@ export class RunModel {
     this.cut = false;
     this.stopped = false;
     this.closed = false;
+    this.disconnected = false;
     this.attempts = 0;
     this.clear();
   }
@@ -76,6 +77,7 @@ export class RunModel {
       case 'cut':
       case 'stopped':
       case 'closed':
+      case 'disconnected':
         this.lines.push(line);
         this[line.t] = true;
         return;
@@ -89,6 +91,7 @@ export class RunModel {
   /** What there is to say about the run itself, and whether it is busy, done, stopped or failed. */
   status() {
     if (this.closed) return ['The lab has ended, and this run with it.', 'failed'];
+    if (this.disconnected) return ['The connection to the lab is lost. Is ./paddock lab still running?', 'failed'];
     if (this.stopped) return ['Stopped.', 'stopped'];
     if (this.error) return [`Failed: ${this.error}`, 'failed'];
     if (this.state === 'done') return [`Done in ${milliseconds(this.duration())}.${this.cut ? ' The event limit was reached; later events are not shown.' : ''}`, 'done'];
@@ -233,7 +236,8 @@ export class RunModel {
     const sign = this.marks.find((m) => m.kind === 'lost' && m.lane === lease.lane && m.at === lease.lost);
     if (sign?.detail !== 'ran out') return;
     sign.kind = 'doubted';
-    sign.detail = 'expired by the clock of its holder, but Redis renewed it';
+    sign.name = 'LeaseDoubted';
+    sign.detail = null;
     lease.lost = 0;
   }
 

@@ -1,11 +1,13 @@
 // The panel of one of the two runs that the page compares: its settings, verdict and charts.
-import { HALVES, captionOf, titleOf } from './captions.js';
-import { AnswerChart, Lanes, SourceChart, describe, drawKey } from './charts.js';
-import { h, present } from './dom.js';
-import { effective, experimentOf, experiments, planText, reads } from './experiments.js';
+import { HALVES, captionOf, headline, titleOf } from './captions.js';
+import { AnswerChart, Lanes, SourceChart, drawKey } from './charts.js';
+import { Choices } from './choices.js';
+import { h, isInView, present } from './dom.js';
+import { describe } from './events.js';
+import { effective, experiments, planText, reads } from './experiments.js';
 import { SettingsForm } from './form.js';
 import { RunModel } from './model.js';
-import { conflictOf, fitLease, topologiesOf } from './settings.js';
+import { conflictOf } from './settings.js';
 import { BARS, SIGNS } from './signs.js';
 import { verdictOf } from './verdict.js';
 
@@ -71,8 +73,7 @@ export class Side {
   constructor(name, settings, page) {
     this.name = name;
     this.settings = settings;
-    /** The lease that the user chose. The settings have the nearest one that suits the load. */
-    this.chosenLeaseMillis = settings.leaseMillis;
+    this.choices = new Choices(settings);
     this.page = page;
     /** @type {RunModel | null} */
     this.model = null;
@@ -84,6 +85,7 @@ export class Side {
     this.form?.element.addEventListener('input', () => this.clear());
     this.settingsElement = this.form?.element ?? h('p', { class: 'summary plan' });
     this.status = h('p', { class: 'status', role: 'status', 'aria-live': 'polite' });
+    this.recap = h('p', { hidden: true });
     this.preview = h('div', { class: 'preview', hidden: page.readOnly });
     this.verdict = h('div', { class: 'verdict', hidden: true });
     this.lanesElement = h('div', {
@@ -120,6 +122,7 @@ export class Side {
       h('header', { class: 'side-head' }, h('h2', {}, h('span', { class: 'letter' }, upper), h('span', { class: 'title' }), h('code', { class: 'name' })), this.status),
       this.summary,
       this.settingsElement,
+      this.recap,
       this.preview,
       this.verdict,
       this.charts,
@@ -144,15 +147,9 @@ export class Side {
    * @param {string | number} value
    */
   change(name, value) {
-    const s = this.settings;
-    Object.assign(s, { [name]: value });
+    Object.assign(this.settings, { [name]: value });
+    this.choices.adjust(this.settings, name);
     this.clear();
-    const possible = topologiesOf(s, experimentOf(s));
-    if (!possible.includes(s.topology)) s.topology = possible[0];
-    if (name === 'leaseMillis') this.chosenLeaseMillis = s.leaseMillis;
-    if (s.experiment !== 'free' && (name === 'loadMillis' || name === 'experiment')) {
-      s.leaseMillis = fitLease({ ...s, leaseMillis: this.chosenLeaseMillis });
-    }
     this.sync();
     this.page.onChange();
   }
@@ -163,7 +160,7 @@ export class Side {
    */
   replaceSettings(settings) {
     Object.assign(this.settings, settings);
-    this.chosenLeaseMillis = settings.leaseMillis;
+    this.choices = new Choices(settings);
     this.change('experiment', settings.experiment);
   }
 
@@ -219,7 +216,31 @@ export class Side {
 
   /** Scrolls to the status line if the sides are stacked, because the form may then fill the window. */
   revealProgress() {
-    if (matchMedia(STACKED).matches) this.status.scrollIntoView();
+    if (!matchMedia(STACKED).matches) return;
+    this.status.scrollIntoView();
+    this.recoverFocus({ preventScroll: true });
+  }
+
+  /**
+   * Moves the focus to the Run button, which is next to the status line, if it is out of view.
+   * @param {FocusOptions} options
+   */
+  recoverFocus(options) {
+    const focused = document.activeElement;
+    if (focused && focused !== document.body && !isInView(focused)) this.form?.runButton.focus(options);
+  }
+
+  /**
+   * Repeats the headline of the side above, which scrolls out of view when this one runs.
+   * @param {Side} above
+   */
+  showRecapOf(above) {
+    const row = this.model && above.model?.row;
+    this.recap.hidden = !row;
+    if (!row) return;
+    const { text, good } = headline(row);
+    this.recap.className = `recap ${good ? 'yes' : 'no'}`;
+    this.recap.replaceChildren(`Run ${above.name.toUpperCase()}: `, h('b', {}, text));
   }
 
   /** Scrolls to a failure, or to the verdict unless the user has scrolled away from the status line. */

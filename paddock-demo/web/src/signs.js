@@ -12,14 +12,14 @@ export const BARS = {
 };
 
 export const SIGNS = {
-  miss: { label: 'miss', plural: 'misses', color: '--ink-soft' },
+  miss: { label: 'miss', color: '--ink-soft' },
   stale: { label: 'stale value served', color: '--stale' },
-  accepted: { label: 'fill or write accepted', color: '--accepted' },
-  refused: { label: 'fill, write or acquire refused', color: '--refused' },
+  accepted: { label: 'value stored or write accepted', color: '--accepted' },
+  refused: { label: 'value, write or lock refused', color: '--refused' },
   unknown: { label: 'outcome unknown', color: '--ink-soft' },
   doubted: { label: 'lease in doubt, then renewed', color: '--ink-soft' },
   lost: { label: 'lease lost', color: '--refused' },
-  degraded: { label: 'given a retry time', color: '--ink' },
+  degraded: { label: 'no fresh value', color: '--ink' },
   overloaded: { label: 'overload detected', color: '--invalidated' },
   invalidated: { label: 'invalidated', color: '--invalidated' },
   killed: { label: 'killed', color: '--ink' },

@@ -19,22 +19,25 @@ import { h } from './dom.js';
  */
 export const isMeasured = (row) => row.loads > 0 || row.waitMillis.max > 0;
 
+/** What stands in for the number of Redis commands if a run has not counted them. */
+export const NOT_COUNTED = 'not counted';
+
 /** @param {Figures} of */
 function figures(of) {
-  /** @type {(label: string, name: Exclude<keyof Figures, 'waitMillis'>) => HTMLElement} */
-  const count = (label, name) => h('div', {}, h('dt', {}, label), h('dd', { 'data-figure': name }, `${of[name] ?? '?'}`));
+  /** @type {(name: Exclude<keyof Figures, 'waitMillis'>, ...label: (string | Node)[]) => HTMLElement} */
+  const count = (name, ...label) => h('div', {}, h('dt', {}, ...label), h('dd', { 'data-figure': name }, of[name]?.toString() ?? h('small', {}, NOT_COUNTED)));
   /** @param {keyof Figures['waitMillis']} name */
   const wait = (name) => h('div', {}, h('dt', {}, `wait ${name} `, h('br'), 'beyond the load'), h('dd', { 'data-figure': name }, `${of.waitMillis[name]} `, h('small', {}, 'ms')));
   return h(
     'dl',
     { class: 'figures' },
     count('loads', 'loads'),
-    count('concurrent', 'mostLoadsAtOnce'),
-    count('stale', 'staleAnswers'),
+    count('mostLoadsAtOnce', 'concurrent'),
+    count('staleAnswers', 'stale'),
     wait('p50'),
     wait('p99'),
     wait('max'),
-    count('Redis cmds', 'redisCommands'),
+    count('redisCommands', 'Redis ', h('br'), 'commands'),
   );
 }
 

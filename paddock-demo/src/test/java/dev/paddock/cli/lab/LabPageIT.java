@@ -159,7 +159,7 @@ final class LabPageIT extends LabInBrowser {
     Map<?, ?> waits = Objects.requireNonNull((Map<?, ?>) row.get("waitMillis"));
     for (String name : List.of("loads", "mostLoadsAtOnce", "staleAnswers", "redisCommands")) {
       assertThat(text("[data-figure=" + name + "]"))
-          .isEqualTo(Objects.requireNonNullElse(row.get(name), "?").toString());
+          .isEqualTo(Objects.requireNonNullElse(row.get(name), "not counted").toString());
     }
     for (String name : List.of("p50", "p99", "max")) {
       assertThat(text("[data-figure=" + name + "]")).isEqualTo(waits.get(name) + " ms");
