@@ -8,6 +8,7 @@ import dev.paddock.cli.common.WordWrap;
 import dev.paddock.cli.demo.experiments.ColdStart;
 import dev.paddock.cli.demo.experiments.ColdStartStats;
 import dev.paddock.cli.demo.experiments.Experiment;
+import dev.paddock.cli.demo.experiments.Words;
 import dev.paddock.cli.demo.experiments.Workload;
 import dev.paddock.cli.demo.measurement.WaitPercentiles;
 import dev.paddock.cli.demo.setup.CacheSpec;
@@ -108,7 +109,7 @@ final class Table {
             "p50 ms",
             "p99 ms",
             "max ms",
-            "Redis cmds",
+            "Redis commands",
             "expected"));
   }
 
@@ -128,7 +129,7 @@ final class Table {
                   waits.p50(),
                   waits.p99(),
                   waits.max(),
-                  row.redisCommands() == null ? "?" : row.redisCommands(),
+                  row.redisCommands() == null ? "not counted" : row.redisCommands(),
                   met);
         });
     if (verbose || !row.met()) {
@@ -168,8 +169,7 @@ final class Table {
       Row row = find(rows, name);
       if (row != null && row.met()) {
         costs.add(
-            row.loads()
-                + (row.loads() == 1 ? " load" : " loads")
+            Words.count(row.loads(), "load")
                 + (row.redisCommands() == null ? "" : " and " + row.redisCommands() + " commands")
                 + " ("
                 + name
@@ -211,7 +211,7 @@ final class Table {
   }
 
   private static String columns(Object... cells) {
-    return String.format("%-21s %6s %11s %7s %8s %8s %8s %12s  %s", cells);
+    return String.format("%-21s %6s %11s %6s %8s %8s %8s %15s  %s", cells);
   }
 
   /** Wraps text at spaces, splitting words that exceed the width. Returns at least one line. */

@@ -151,7 +151,7 @@ final class TableTest {
   }
 
   @Test
-  void table_unknownRedisCommandCount_showsAQuestionMark() {
+  void table_unknownRedisCommandCount_saysSoInWords() {
     Row row = row("unprotected", true);
     Row unknown =
         new Row(
@@ -168,7 +168,8 @@ final class TableTest {
             true,
             null,
             null);
-    assertThat(draw(unknown)).containsPattern("1041 +\\?  yes");
+    assertThat(draw(unknown))
+        .containsPattern("max ms +Redis commands  expected(?s).+1041 +not counted  yes");
   }
 
   @Test

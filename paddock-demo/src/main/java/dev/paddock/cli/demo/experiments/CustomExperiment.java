@@ -103,7 +103,7 @@ public record CustomExperiment(Strategy strategy, Fault fault) implements Experi
     int loads = loadsAllowed(settings);
     return isLockOnly()
         ? "lock contention, no cache: 1 load at a time"
-        : (loads == 1 ? "1 load" : loads + " loads at most")
+        : Words.count(loads, "load", "loads at most")
             + " for all callers; every read answered; no outdated value";
   }
 

@@ -8,10 +8,10 @@ import dev.paddock.LeaseOutcome;
 import dev.paddock.spi.FillOutcome;
 
 /** Puts counts and outcomes into plain words for the verdicts. */
-final class Words {
+public final class Words {
   private Words() {}
 
-  static String count(long number, String noun) {
+  public static String count(long number, String noun) {
     return count(number, noun, noun + "s");
   }
 
