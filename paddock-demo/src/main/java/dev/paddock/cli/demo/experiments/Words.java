@@ -7,7 +7,7 @@ package dev.paddock.cli.demo.experiments;
 import dev.paddock.LeaseOutcome;
 import dev.paddock.spi.FillOutcome;
 
-/** Puts counts and outcomes into plain words for the verdicts. */
+/** Puts counts and outcomes into plain words, for the verdicts and the demo's table. */
 public final class Words {
   private Words() {}
 
