@@ -195,39 +195,51 @@ public final class Libraries {
 
   private void measureHits(WorkerProcess worker) throws InterruptedException {
     int rounds = scale.libraryRounds();
-    add(
-        LibraryMetric.HIT_1,
-        compareHits(worker, Contender.PADDOCK, LibraryMetric.REDIS_LIBRARIES, 1, rounds));
-    add(
-        LibraryMetric.HIT_16,
-        compareHits(worker, Contender.PADDOCK, LibraryMetric.REDIS_LIBRARIES, THREADS, rounds));
+    PairsByLibrary one = new PairsByLibrary();
+    PairsByLibrary many = new PairsByLibrary();
+    compareHits(one, worker, Contender.PADDOCK, LibraryMetric.REDIS_LIBRARIES, 1, rounds);
+    compareHits(many, worker, Contender.PADDOCK, LibraryMetric.REDIS_LIBRARIES, THREADS, rounds);
+    add(LibraryMetric.HIT_1, one);
+    add(LibraryMetric.HIT_16, many);
   }
 
   /**
    * Gives each library a new JVM. A near hit is so short that its cost depends on what else the JIT
    * compiler has seen. JetCache, for example, calls the same method of Caffeine's as Paddock does.
+   *
+   * <p>Caffeine gets a new JVM for each round, because two JVMs can differ by more than Paddock and
+   * Caffeine do.
    */
   private void measureNearHits() throws IOException, InterruptedException {
     int rounds = scale.samples() * scale.libraryRounds();
+    PairsByLibrary one = new PairsByLibrary();
+    PairsByLibrary many = new PairsByLibrary();
     for (Contender library : LibraryMetric.LOCAL_CACHE_LIBRARIES) {
-      try (WorkerProcess worker = testbed.startWorker()) {
-        List<Contender> alone = List.of(library);
-        add(LibraryMetric.NEAR_1, compareHits(worker, Contender.PADDOCK_NEAR, alone, 1, rounds));
-        add(
-            LibraryMetric.NEAR_16,
-            compareHits(worker, Contender.PADDOCK_NEAR, alone, THREADS, rounds));
+      List<Contender> alone = List.of(library);
+      int roundsPerJvm = library == Contender.CAFFEINE ? 1 : rounds;
+      for (int done = 0; done < rounds; done += roundsPerJvm) {
+        try (WorkerProcess worker = testbed.startWorker()) {
+          compareHits(one, worker, Contender.PADDOCK_NEAR, alone, 1, roundsPerJvm);
+          compareHits(many, worker, Contender.PADDOCK_NEAR, alone, THREADS, roundsPerJvm);
+        }
       }
     }
+    add(LibraryMetric.NEAR_1, one);
+    add(LibraryMetric.NEAR_16, many);
   }
 
-  private PairsByLibrary compareHits(
-      WorkerProcess worker, Contender ours, List<Contender> theirs, int threads, int rounds)
+  private void compareHits(
+      PairsByLibrary pairs,
+      WorkerProcess worker,
+      Contender ours,
+      List<Contender> theirs,
+      int threads,
+      int rounds)
       throws InterruptedException {
     Throughput.measureHits(worker, ours, threads, false, scale.warmUpMillis());
     for (Contender contender : theirs) {
       Throughput.measureHits(worker, contender, threads, false, scale.warmUpMillis());
     }
-    PairsByLibrary pairs = new PairsByLibrary();
     for (int i = 0; i < rounds; i++) {
       double reads = Throughput.measureHits(worker, ours, threads, false, scale.sampleMillis());
       for (Contender contender : theirs) {
@@ -237,7 +249,6 @@ public final class Libraries {
             Throughput.measureHits(worker, contender, threads, false, scale.sampleMillis()));
       }
     }
-    return pairs;
   }
 
   private void measureLostInvalidations(WorkerProcess worker) throws InterruptedException {
