@@ -81,7 +81,7 @@ public final class BenchmarkCommand implements Callable<Integer> {
 
   @Option(
       names = "--quick",
-      description = "fewer and shorter samples: about 17 minutes instead of about 70")
+      description = "fewer and shorter samples: about 17 minutes instead of about 75")
   private boolean quick;
 
   @Option(
